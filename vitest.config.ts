@@ -1,6 +1,7 @@
 /**
- * A test's folder decides its project, and so its command. `npm test` runs `quick`: every folder that is not named below.
- * `npm run test:system` runs the other projects. A folder named `long` is for `npm run test:long` alone.
+ * A test's folder decides its project, and so its command. `npm test` runs `quick`: every folder that is not
+ * named below. `npm run test:system` runs the other projects. A folder named `long` is for
+ * `npm run test:long` alone.
  */
 import { defineConfig, type UserWorkspaceConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
@@ -31,7 +32,10 @@ const mockingTest = 'test/simulation/leaders.test.ts';
 const processTests = testsIn('processes', 'browser');
 const leftOut = process.env.LONG_RUN === '1' ? [] : testsIn('**/long');
 
-/** For workers that run nodes themselves. V8 collects and compiles less, because the other workers leave no processor free for that. */
+/**
+ * For workers that run nodes themselves. V8 collects and compiles less, because the other workers leave no
+ * processor free for that.
+ */
 const engineFlags = [
   youngFlag,
   // Not larger, because each `spawn` copies the worker's page tables.
@@ -43,8 +47,9 @@ const engineFlags = [
 ];
 
 /**
- * npm adds `node_modules/.bin` of every directory above the project to the PATH. In a clone below /tmp, anybody can create one
- * of those, so a node would rightly refuse every app of root that names a program without its path.
+ * npm adds `node_modules/.bin` of every directory above the project to the PATH. In a clone below /tmp,
+ * anybody can create one of those, so a node would rightly refuse every app of root that names a program
+ * without its path.
  */
 const pathWithoutNpm = (process.env.PATH ?? '')
   .split(':')
@@ -53,7 +58,10 @@ const pathWithoutNpm = (process.env.PATH ?? '')
 
 /** A worker lives only while files of its project follow each other. */
 const projectsInOrder = ['processes', 'computing-mocks', 'computing', 'host', 'quick'];
-/** In these folders a small file can take half a minute. Started last, it would run while the other workers have nothing to do. */
+/**
+ * In these folders a small file can take half a minute. Started last, it would run while the other workers
+ * have nothing to do.
+ */
 const slowFolders = /\/test\/(?:actors|deploy\/\w+\/actors|daemon|library|monitoring|main-way)\//;
 
 class LongFilesFirst extends BaseSequencer {
@@ -74,7 +82,8 @@ function project({
     test: {
       exclude: [...exclude, ...leftOut],
       pool: 'forks',
-      // Node loads the modules itself. Vite would rewrite them for each project, and turn each use of an import into a call.
+      // Node loads the modules itself. Vite would rewrite them for each project, and turn each use of an
+      // import into a call.
       experimental: { viteModuleRunner: false, nodeLoader: false },
       execArgv: [`--import=${new URL('test/support/load-typescript.mjs', import.meta.url)}`, ...execArgv],
       setupFiles: ['test/xstate-warnings.ts', setupFiles].flat(),
@@ -87,7 +96,8 @@ function project({
       // These end a test that hangs. No test may reach them because the machine is busy.
       testTimeout: 300_000,
       hookTimeout: 300_000,
-      // The long time-out is for busy machines. The interval leaves the processor to the nodes that a poll waits for.
+      // The long time-out is for busy machines. The interval leaves the processor to the nodes that a poll
+      // waits for.
       expect: { poll: { timeout: 90_000, interval: 100 } },
       ...own,
     },

@@ -1,7 +1,9 @@
 /**
- * The table of the children that other layers add to the supervisor: deploying through its extension, and the daemon with `supervise`.
+ * The table of the children that other layers add to the supervisor: deploying through its extension, and the
+ * daemon with `supervise`.
  *
- * The supervisor's context has only their names and terms. The rows stay here, so that no context or event holds a part or a secret.
+ * The supervisor's context has only their names and terms. The rows stay here, so that no context or event
+ * holds a part or a secret.
  */
 import { type AnyActorLogic, type AnyActorRef, enqueueActions } from 'xstate';
 import type { ChildNews, ChildStart, ChildTerms } from '../machines/child-events.ts';
@@ -13,7 +15,9 @@ import { actorOfEachSystem } from './per-node.ts';
 
 type Table = Map<string, Child & { readonly logic: AnyActorLogic }>;
 
-/** By `children` of a supervisor's input, because it starts them before it can find the resources of its node. */
+/**
+ * By `children` of a supervisor's input, because it starts them before it can find the resources of its node.
+ */
 const tables = new WeakMap<object, Table>();
 
 /** Makes the table of one node. Returns `children` for its supervisor's input. */
@@ -25,8 +29,8 @@ export function openTable(children: Children) {
 }
 
 /**
- * Adds children to a running node, for actors that use parts which are made from that node. `close` stops them, so that they can end
- * before those parts.
+ * Adds children to a running node, for actors that use parts which are made from that node. `close` stops
+ * them, so that they can end before those parts.
  */
 export function supervise(supervisor: AnyActorRef, rows: Children): { close(): void } {
   const children = addRows(tableOf(supervisor.getSnapshot().context), rows);
@@ -35,7 +39,10 @@ export function supervise(supervisor: AnyActorRef, rows: Children): { close(): v
   return { close: () => sendFrom(supervisor, supervisor, { type: 'children.set', children: none }) };
 }
 
-/** The supervisor's actions. The casts are needed because the table's actors are not among the children that it declares. */
+/**
+ * The supervisor's actions. The casts are needed because the table's actors are not among the children that
+ * it declares.
+ */
 export const childActions = {
   spawnChild: enqueueActions(({ enqueue, context }, { name, ...start }: ChildStart & { name: string }) => {
     const child = tableOf(context).get(name);

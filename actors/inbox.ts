@@ -1,12 +1,13 @@
 /**
  * Turns timers and the callbacks of ports into events of a callback actor.
  *
- * XState supervises only the code that runs in an actor's step. A throw in a timer or in a port's callback would pass every parent
- * and end the process. So both only send an event to their actor, and their handler runs in the step for that event: never in the
- * middle of another step of the actor, never after the actor's end, and a throw fails the actor.
+ * XState supervises only the code that runs in an actor's step. A throw in a timer or in a port's callback
+ * would pass every parent and end the process. So both only send an event to their actor, and their handler
+ * runs in the step for that event: never in the middle of another step of the actor, never after the actor's
+ * end, and a throw fails the actor.
  *
- * The event has only a type. The handler and its arguments travel beside it, because the inspector shows events, and a port's
- * answer may hold a secret or a socket.
+ * The event has only a type. The handler and its arguments travel beside it, because the inspector shows
+ * events, and a port's answer may hold a secret or a socket.
  */
 import {
   type AnyActorRef,
@@ -31,7 +32,10 @@ const handlers = new WeakMap<EventObject, () => void>();
 const inboxes = new WeakMap<AnyActorRef, Inbox>();
 
 // g[impl membership.callbacks]
-/** XState's `fromCallback` with an inbox. `receive` gets only the events of other actors. Timers end with the actor. */
+/**
+ * XState's `fromCallback` with an inbox. `receive` gets only the events of other actors. Timers end with the
+ * actor.
+ */
 export function callbackActor<Event extends EventObject, Input = NonReducibleUnknown>(
   start: (scope: Scope<Event, Input>) => ReturnType<CallbackLogicFunction>,
 ): CallbackActorLogic<Event, Input> {
@@ -76,7 +80,9 @@ export class Inbox {
     this.#send = send;
   }
 
-  /** A callback for a port. If the port calls it during a step of the actor, `handle` runs after that step. */
+  /**
+   * A callback for a port. If the port calls it during a step of the actor, `handle` runs after that step.
+   */
   callback<Values extends readonly unknown[]>(
     type: string,
     handle: (...values: Values) => void,
@@ -90,8 +96,8 @@ export class Inbox {
   }
 
   /**
-   * Runs `read` synchronously, for a callback that must return a value to its port or builds the event to send. If `read` throws,
-   * the actor fails and the result is null.
+   * Runs `read` synchronously, for a callback that must return a value to its port or builds the event to
+   * send. If `read` throws, the actor fails and the result is null.
    */
   readNow<Result>(read: () => Result): Result | null {
     try {
@@ -119,7 +125,10 @@ export function inboxOf(actor: AnyActorRef): Inbox {
   return inboxes.get(actor) ?? unsupervisedInbox();
 }
 
-/** For a resource that outlives actors. Each event goes to the `callbackActor` that `find` returns then, so a timer survives a replacement. */
+/**
+ * For a resource that outlives actors. Each event goes to the `callbackActor` that `find` returns then, so a
+ * timer survives a replacement.
+ */
 export function lastingInbox(find: () => AnyActorRef | undefined): Inbox {
   return new Inbox((type, handle) => sendHandled(find(), type, handle));
 }

@@ -1,10 +1,11 @@
 /**
  * The facts that the actors of one node share.
  *
- * An actor that has to react to a change gets an event. But some actors only need a fact at the moment of their own work: the
- * trial's watch judges the members by their reports, and a probe picks a linked peer. An event for each change of such a fact
- * would cost every publish many steps, and reading the owner's context would tie the reader to all of it. So the owner posts
- * the fields that it shares. Each notice has one writer, is immutable, and is posted before the messages of the same step leave.
+ * An actor that has to react to a change gets an event. But some actors only need a fact at the moment of
+ * their own work: the trial's watch judges the members by their reports, and a probe picks a linked peer. An
+ * event for each change of such a fact would cost every publish many steps, and reading the owner's context
+ * would tie the reader to all of it. So the owner posts the fields that it shares. Each notice has one
+ * writer, is immutable, and is posted before the messages of the same step leave.
  */
 import type { AnyActorRef } from 'xstate';
 import type { LifeNotice, LinksNotice } from '../machines/notices.ts';

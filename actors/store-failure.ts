@@ -1,5 +1,6 @@
 /**
- * Turns a store error into an answer for the machine. All other errors are programming errors and are thrown again.
+ * Turns a store error into an answer for the machine. All other errors are programming errors and are thrown
+ * again.
  */
 import type { Note, NotesAccess } from '../src/node/ports/index.ts';
 import { isError } from '../src/node/protocol/index.ts';
@@ -47,7 +48,10 @@ export function storeFailureDetail(error: unknown): string {
   throw error;
 }
 
-/** Reads a note for a part that goes on while the database is damaged. Empty while it cannot be read, which is a problem of `status`. */
+/**
+ * Reads a note for a part that goes on while the database is damaged. Empty while it cannot be read, which is
+ * a problem of `status`.
+ */
 export function noteOf<Value>(store: Pick<NotesAccess, 'note'>, note: Note<Value>): Value {
   return whenStoreFails(
     () => store.note(note),

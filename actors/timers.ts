@@ -1,4 +1,6 @@
-/** The only file in `actors/` that sets the clock's timers. No actor's code runs in them: `inbox.ts` says why. */
+/**
+ * The only file in `actors/` that sets the clock's timers. No actor's code runs in them: `inbox.ts` says why.
+ */
 import type { AnyActorRef, EventObject } from 'xstate';
 import { sendFrom } from '../machines/index.ts';
 import type { Clock } from '../src/node/ports/index.ts';

@@ -1,7 +1,8 @@
 /**
- * `npm run bench -- [--quick | --long] [--record] [NAME...]` runs the named benches, or all, and writes bench/results/partial.*.
- * With `--record`, each bench also replaces its own section of `latest.*` as soon as it ends.
- * `--part NAME` runs only that part of `convergence`, `field`, `files`, `lines`, `scale`, `traffic` or `watch`. `--released DIR` takes a built checkout of the release.
+ * `npm run bench -- [--quick | --long] [--record] [NAME...]` runs the named benches, or all, and writes
+ * bench/results/partial.*. With `--record`, each bench also replaces its own section of `latest.*` as soon as
+ * it ends. `--part NAME` runs only that part of `convergence`, `field`, `files`, `lines`, `scale`, `traffic`
+ * or `watch`. `--released DIR` takes a built checkout of the release.
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -103,7 +104,8 @@ if (values.part?.includes('idle') === false) withoutPackages.push('traffic');
 if (names.some((name) => !withoutPackages.includes(name))) installBenchDependencies();
 if (names.some((name) => besideRelease.includes(name))) buildReleased(values.released);
 if (names.includes('start')) await (await import('./start/bench.mjs')).fetchPackageNode();
-// Only the installation needs it. Node reads these certificates at every start, which adds time and memory to all that is compared.
+// Only the installation needs it. Node reads these certificates at every start, which adds time and memory to
+// all that is compared.
 delete process.env.NODE_EXTRA_CA_CERTS;
 const results = join(import.meta.dirname, 'results');
 const sections = [];

@@ -1,6 +1,6 @@
 /**
- * How much is measured. `usual` has what the targets need. `long` adds rounds, iroh, restarts, open pages and nodes at rest. `quick`
- * shows with a few samples that all parts run.
+ * How much is measured. `usual` has what the targets need. `long` adds rounds, iroh, restarts, open pages and
+ * nodes at rest. `quick` shows with a few samples that all parts run.
  */
 import { builds } from './lib/builds.mjs';
 
@@ -45,7 +45,10 @@ export const long = {
     applyLimitMs: 10_000,
     restartLimitMs: 8_000,
   },
-  /** The time of a publish differs by up to a tenth between processes of one build, so each round has new ones. */
+  /**
+   * The time of a publish differs by up to a tenth between processes of one build, so each round has new
+   * ones.
+   */
   node: { rounds: 5, publishes: 200, publishGapMs: 20, idleMs: 60_000 },
   apps: {
     changes: 60,
@@ -80,7 +83,10 @@ export const long = {
     line: { rounds: 3, warmUps: 5, publishes: 100, gapMs: 50, link: { delayMs: 150, lossPercent: 3 } },
   },
   lines: {
-    /** `delayMs` is half of the round trip, and the loss is that of each way. `thin` runs only when it is named. */
+    /**
+     * `delayMs` is half of the round trip, and the loss is that of each way. `thin` runs only when it is
+     * named.
+     */
     lines: {
       edge: { kbits: 100, delayMs: 300, lossPercent: 2, queueMs: 2_000 },
       satellite: { kbits: 1_000, delayMs: 350, lossPercent: 5, queueMs: 700 },

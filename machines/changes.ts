@@ -6,7 +6,10 @@ export function hasChanges(changes: object): boolean {
   return false;
 }
 
-/** The event with its exact type. Throws when a chart runs an action on an event that the action was not written for. */
+/**
+ * The event with its exact type. Throws when a chart runs an action on an event that the action was not
+ * written for.
+ */
 export function expectType<Event extends { readonly type: string }, Type extends Event['type']>(
   event: Event,
   type: Type | readonly Type[],

@@ -10,9 +10,15 @@ import type {
 import type { AnyOperatorEvent } from './grove-events.ts';
 
 export interface ChildTerms {
-  /** `caught-up`: not while a healed node lacks the version that it had, nor while its store is a copy in memory. */
+  /**
+   * `caught-up`: not while a healed node lacks the version that it had, nor while its store is a copy in
+   * memory.
+   */
   readonly lifetime: 'always' | 'caught-up' | 'leading';
-  /** A failure counts against the node's restarts. Otherwise the child is replaced after a growing pause, however often it fails. */
+  /**
+   * A failure counts against the node's restarts. Otherwise the child is replaced after a growing pause,
+   * however often it fails.
+   */
   readonly isVital: boolean;
   /** The child's errors may quote a secret, so their messages are not kept. */
   readonly holdsSecrets: boolean;
@@ -32,7 +38,10 @@ export type ChildrenSet = {
 };
 
 // Operator → supervisor → child.
-/** The child gets `event`, and answers with `child.settled`. The supervisor answers for a child that waits or fails. */
+/**
+ * The child gets `event`, and answers with `child.settled`. The supervisor answers for a child that waits or
+ * fails.
+ */
 export type ChildRequest = {
   readonly type: 'child.request';
   readonly requestId: string;
@@ -49,7 +58,10 @@ type VersionTaken = {
   readonly before: Membership | null;
   readonly taken: PayloadApplied | PayloadPublished;
 };
-/** A version has changed these values of the node, or asks it for a retry. The children hear of it after all other actors. */
+/**
+ * A version has changed these values of the node, or asks it for a retry. The children hear of it after all
+ * other actors.
+ */
 type ValuesChanged = {
   readonly type: 'values.changed';
   readonly seq: number;

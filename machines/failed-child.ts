@@ -1,8 +1,9 @@
 /**
  * How a machine gets rid of a child that may have failed, and what the log learns of the failure.
  *
- * XState keeps a failed child until its parent stops it, so every replacement begins with that stop. The error is logged there, and no
- * transition can forget it. An error can quote its input, so the message of an actor that holds secrets in plain text is left out.
+ * XState keeps a failed child until its parent stops it, so every replacement begins with that stop. The
+ * error is logged there, and no transition can forget it. An error can quote its input, so the message of an
+ * actor that holds secrets in plain text is left out.
  */
 import type { AnyActorRef, AnyEventObject } from 'xstate';
 import { errorClass, errorText, isError, printable } from '../src/node/protocol/index.ts';
@@ -38,7 +39,9 @@ const framesMax = 10;
 const frame = /^ {4}at .*(:\d+:\d+\)?|\((<anonymous>|native|index \d+)\))$/;
 
 // g[impl membership.supervision] g[impl membership.failure-logged]
-/** Stops the child `id`. If it has failed, logs its error, and stops the children that it has left running. */
+/**
+ * Stops the child `id`. If it has failed, logs its error, and stops the children that it has left running.
+ */
 export function stopChild(enqueue: Queue, parent: AnyActorRef, id: string, options: StopOptions = {}): void {
   logIfFailed(enqueue, parent, id, options);
   if (!options.keepsOrphans)
@@ -46,7 +49,10 @@ export function stopChild(enqueue: Queue, parent: AnyActorRef, id: string, optio
   enqueue.stopChild(id);
 }
 
-/** Prevents a second log line: a node that gives up logs the failure at once, but stops the failed child only when it begins again. */
+/**
+ * Prevents a second log line: a node that gives up logs the failure at once, but stops the failed child only
+ * when it begins again.
+ */
 const logged = new WeakSet<AnyActorRef>();
 
 export function logIfFailed(
@@ -77,8 +83,9 @@ export function actorFailure(actor: string, thrown: unknown, holdsSecrets = fals
 }
 
 /**
- * A stack begins with the message, whose lines may look like frames, and a library may append the error's cause. So only the frames
- * directly behind the message count. If the message was changed after the stack was taken, its end is unknown: return no frames.
+ * A stack begins with the message, whose lines may look like frames, and a library may append the error's
+ * cause. So only the frames directly behind the message count. If the message was changed after the stack was
+ * taken, its end is unknown: return no frames.
  */
 function framesOf(error: Error): readonly string[] {
   const [stack, message] = [String(error.stack), String(error.message)];

@@ -19,7 +19,10 @@ export interface TreeInput {
   readonly wasInterrupted?: boolean | undefined;
 }
 
-/** A payload was refused, and is not requested for `forMs`. Null: the payload is parked, and is never requested. */
+/**
+ * A payload was refused, and is not requested for `forMs`. Null: the payload is parked, and is never
+ * requested.
+ */
 export type PayloadRefused = {
   readonly type: 'payload.refused';
   readonly hash: string;

@@ -1,6 +1,6 @@
 /**
- * The events that operators can subscribe to. Their names are stable, and they never contain values of params. The
- * supervisor emits them; the event log adds an id and a time, stores them and streams them.
+ * The events that operators can subscribe to. Their names are stable, and they never contain values of
+ * params. The supervisor emits them; the event log adds an id and a time, stores them and streams them.
  */
 import type { RequestActor } from '../src/node/protocol/types.ts';
 
@@ -29,11 +29,17 @@ interface GroveEventShapes {
   'grove.restart-asked': { seq: number; app: string };
   /** The leader asked this node to end the hold of an app. */
   'grove.resume-asked': { seq: number; app: string };
-  /** The program around this node refused the values of a config. Its reason may quote a value, so only the log has it. */
+  /**
+   * The program around this node refused the values of a config. Its reason may quote a value, so only the
+   * log has it.
+   */
   'grove.config-refused': { app: string; params: readonly string[] };
   /** A leader restored from a backup learned of newer payloads of its own. */
   'grove.leader-state-recovered': { seq: number };
-  /** Another member leads the grove. `set_aside`: payloads that were in force here and that the grove went on without. */
+  /**
+   * Another member leads the grove. `set_aside`: payloads that were in force here and that the grove went on
+   * without.
+   */
   'grove.leader-replaced': { leader_fp: string; old_leader_fp: string; seq: number; set_aside: number };
   /** This node became a member. */
   'grove.joined': { grove_id: string; leader_fp: string; seq: number };
@@ -41,7 +47,10 @@ interface GroveEventShapes {
   'grove.left': { grove_id: string };
   /** A payload could not be written; the previous one stays in force. */
   'grove.store-degraded': { detail: string };
-  /** Parts of the stored grove were damaged when the node started. `lost_seq`: a payload that members have to send again. */
+  /**
+   * Parts of the stored grove were damaged when the node started. `lost_seq`: a payload that members have to
+   * send again.
+   */
   'grove.store-repaired': { parts: readonly string[]; seq: number; lost_seq: number | null };
   /** The database was damaged, and was made anew from the node's recovery file. */
   'grove.store-healed': { detail: string };

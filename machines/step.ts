@@ -1,5 +1,6 @@
 /**
- * What a step returns, and the helpers with which the steps of all machines are written and combined. They know nothing of XState.
+ * What a step returns, and the helpers with which the steps of all machines are written and combined. They
+ * know nothing of XState.
  *
  * A step is a pure function from a context and an event to changes of the context and a list of effects.
  */
@@ -31,7 +32,9 @@ export function together<Context, Effect>(...steps: readonly Step<Context, Effec
   return { changes, effects };
 }
 
-/** Combines steps that build on each other: each gets the event, and the context that the earlier ones left. */
+/**
+ * Combines steps that build on each other: each gets the event, and the context that the earlier ones left.
+ */
 export function chain<Context, Event, Changed, Effect>(
   ...steps: readonly ((context: Context, event: Event) => Step<Changed, Effect>)[]
 ) {

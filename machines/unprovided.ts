@@ -1,6 +1,6 @@
 /**
- * Placeholders for actors and actions that a machine names and the creator of the system has to provide. They throw
- * when they are used, because XState alone ignores an unknown source silently.
+ * Placeholders for actors and actions that a machine names and the creator of the system has to provide. They
+ * throw when they are used, because XState alone ignores an unknown source silently.
  */
 import {
   type ActorLogic,

@@ -1,8 +1,9 @@
 #!/usr/bin/env node
 /**
- * A step of `npm run types`: checks the page and the pure layers with the library that the supported browsers have.
- * `tsconfig.browser.json` lists those files. The compiler also checks every server module whose types they import. Such a module may use
- * all that Node has, and the main project checks it, so its errors do not count here.
+ * A step of `npm run types`: checks the page and the pure layers with the library that the supported browsers
+ * have. `tsconfig.browser.json` lists those files. The compiler also checks every server module whose types
+ * they import. Such a module may use all that Node has, and the main project checks it, so its errors do not
+ * count here.
  */
 import { spawnSync } from 'node:child_process';
 import { globSync } from 'node:fs';

@@ -3,12 +3,15 @@
 /**
  * @typedef {import('commander').Command} Command
  * @typedef {{ readonly word: string, readonly text: string }} Choice
- * @typedef {{ readonly path: string, readonly commands: readonly Choice[], readonly options: readonly Choice[], readonly takesNames: boolean }} Place
+ * @typedef {{ readonly path: string, readonly commands: readonly Choice[], readonly options: readonly
+ *   Choice[], readonly takesNames: boolean }} Place
  */
 
 /** Options of this kind of argument are completed with names of files. */
 const filePlaceholder = /^[<[](?:file|dir|path)\b/;
-/** These are completed with what `PROGRAM __complete WORDS…` prints: names that only the running node knows. */
+/**
+ * These are completed with what `PROGRAM __complete WORDS…` prints: names that only the running node knows.
+ */
 const namePlaceholder = /^[<[]?(?:param|app_param|app|member|group|key|role)\b/;
 
 /**
@@ -361,7 +364,8 @@ function titled(title, lines) {
 }
 
 /**
- * Text that roff prints as it is: a leading dot or quote would be a request, and a plain `-` becomes a hyphen.
+ * Text that roff prints as it is: a leading dot or quote would be a request, and a plain `-` becomes a
+ * hyphen.
  *
  * @param {string} text
  */

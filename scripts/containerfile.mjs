@@ -1,4 +1,7 @@
-/** Reads what the tests compare and run of packaging/Containerfile, where there is no container engine to do it. */
+/**
+ * Reads what the tests compare and run of packaging/Containerfile, where there is no container engine to do
+ * it.
+ */
 
 /** @param {string} text */
 export function readContainerfile(text) {

@@ -1,12 +1,15 @@
-/** An installation of this build with other packages than this machine's, for the tests and for other processors. */
+/**
+ * An installation of this build with other packages than this machine's, for the tests and for other
+ * processors.
+ */
 import { cpSync, lstatSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 
 const root = join(import.meta.dirname, '..');
 
 /**
- * Copies the programs to `directory` and links to every installed package but those named, a scope or a package each.
- * Returns where the programs are.
+ * Copies the programs to `directory` and links to every installed package but those named, a scope or a
+ * package each. Returns where the programs are.
  *
  * @param {string} directory
  * @param {readonly string[]} without

@@ -1,6 +1,6 @@
 /**
- * Draws one statechart as a Mermaid diagram and a table. Mermaid has no arrows across the border of a composite
- * state, so such an arrow connects the states of the common level and names the inner state.
+ * Draws one statechart as a Mermaid diagram and a table. Mermaid has no arrows across the border of a
+ * composite state, so such an arrow connects the states of the common level and names the inner state.
  */
 
 /**
@@ -31,7 +31,8 @@ export function diagramOf(machine, defaults) {
 }
 
 /**
- * What the diagram leaves out. States that run and hear the same share a row, and only delays that no transition shows are listed.
+ * What the diagram leaves out. States that run and hear the same share a row, and only delays that no
+ * transition shows are listed.
  * @param {Machine} machine
  * @param {Delays} defaults
  * @param {string} diagram the text of the diagram, if it has one

@@ -5,8 +5,8 @@ import { join, resolve } from 'node:path';
 const root = join(import.meta.dirname, '..');
 
 /**
- * A test of the bundler's module ids. Throws for a pattern that matches no file: after a folder has moved, the bundles would otherwise
- * change unnoticed.
+ * A test of the bundler's module ids. Throws for a pattern that matches no file: after a folder has moved,
+ * the bundles would otherwise change unnoticed.
  *
  * @param {string[]} patterns globs, from the folder of the project
  */

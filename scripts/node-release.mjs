@@ -1,4 +1,6 @@
-/** Gets the Node that a package carries: from Node's makers, from an archive on the disk, or a copy for tests. */
+/**
+ * Gets the Node that a package carries: from Node's makers, from an archive on the disk, or a copy for tests.
+ */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -16,7 +18,10 @@ import { refuseOlderNode } from '../src/node/protocol/node-release.ts';
 import { processorOf } from './package-contents.mjs';
 
 /** @typedef {'x64' | 'arm64'} Processor */
-/** @typedef {{ readonly directory: string, readonly version: string, readonly processor: Processor }} NodeRelease */
+/**
+ * @typedef {{ readonly directory: string, readonly version: string, readonly processor: Processor }}
+ *   NodeRelease
+ */
 
 /** Of the newest line with long-term support. */
 export const nodeVersion = '26.15.1';
@@ -136,7 +141,8 @@ function checkSum(name, sum, sums) {
 }
 
 /**
- * Only a complete Node gets the name `directory`, so an interrupted or refused run leaves nothing that the next would trust.
+ * Only a complete Node gets the name `directory`, so an interrupted or refused run leaves nothing that the
+ * next would trust.
  *
  * @param {string} directory
  * @param {(place: string) => Promise<string>} getArchive may use the temporary directory `place`

@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 /**
- * Packs the daemon and the command line of the last release for the tests, which link them with today's: the sources without types
- * and comments, the migrations, package.json, and the units and scripts of the Debian package. They run with today's packages.
+ * Packs the daemon and the command line of the last release for the tests, which link them with today's: the
+ * sources without types and comments, the migrations, package.json, and the units and scripts of the Debian
+ * package. They run with today's packages.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

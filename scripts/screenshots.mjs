@@ -1,10 +1,11 @@
 #!/usr/bin/env node
 /**
- * `npm run screenshots -- VIEW...`: takes pictures of every view from real nodes in a real browser, into a temporary folder. Of those that
- * the manual shows, it copies the missing ones and those of the named views, such as `apps` or `failed-apps`, into docs/images.
+ * `npm run screenshots -- VIEW...`: takes pictures of every view from real nodes in a real browser, into a
+ * temporary folder. Of those that the manual shows, it copies the missing ones and those of the named views,
+ * such as `apps` or `failed-apps`, into docs/images.
  *
- * No two runs give the same picture, and git keeps every one that was committed. So name only the views that have changed, and look at
- * each picture before committing it.
+ * No two runs give the same picture, and git keeps every one that was committed. So name only the views that
+ * have changed, and look at each picture before committing it.
  */
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';

@@ -20,8 +20,8 @@ const reference = /(?<![\w$])([tgi])\[(impl|verify)(?:\s+([^\]]*))?\]/g;
 /**
  * @typedef {{ file: string, line: number }} Place
  * @typedef {{ id: string, text: string, file: string, line: number, impl: Place[], verify: Place[] }} Rule
- * @typedef {{ kind: 'malformed' | 'duplicate' | 'wrong-book' | 'unknown' | 'misplaced' | 'no-impl' | 'no-verify',
- *   id: string, file: string, line: number, message: string }} Problem
+ * @typedef {{ kind: 'malformed' | 'duplicate' | 'wrong-book' | 'unknown' | 'misplaced' | 'no-impl' |
+ *   'no-verify', id: string, file: string, line: number, message: string }} Problem
  */
 
 /**

@@ -1,7 +1,13 @@
-/** The programs that `npm run test:system` needs beyond those of the README, and the Debian packages that have them. */
+/**
+ * The programs that `npm run test:system` needs beyond those of the README, and the Debian packages that have
+ * them.
+ */
 import { spawnSync } from 'node:child_process';
 
-/** The headless shell comes first: it is Chromium without the parts that a window needs, and starts in half the time. */
+/**
+ * The headless shell comes first: it is Chromium without the parts that a window needs, and starts in half
+ * the time.
+ */
 export const chromiumPrograms = [
   '/usr/bin/chromium-headless-shell',
   '/usr/bin/chromium',
@@ -10,7 +16,8 @@ export const chromiumPrograms = [
 ];
 
 /**
- * `probe` is a shell command that succeeds if the program is installed. Without a probe, `name` is looked up on the PATH.
+ * `probe` is a shell command that succeeds if the program is installed. Without a probe, `name` is looked up
+ * on the PATH.
  *
  * @typedef {{ name: string, packages: string, probe?: string }} Need
  * @type {readonly Need[]}

@@ -1,9 +1,10 @@
 #!/usr/bin/env node
 /**
- * `npm run test:long`: up to three hours of repeated tests, of which the other suites run a few rounds: hundreds of killed nodes,
- * thousands of random walks through the machines, every simulated scenario with many seeds. Run it before a release,
- * and after changes to storing or spreading payloads. It continues after a failed step. `npm run test:long -- kills`
- * runs the steps with that word in their title, and `--tenth` runs a tenth of each step's seeds and rounds.
+ * `npm run test:long`: up to three hours of repeated tests, of which the other suites run a few rounds:
+ * hundreds of killed nodes, thousands of random walks through the machines, every simulated scenario with
+ * many seeds. Run it before a release, and after changes to storing or spreading payloads. It continues after
+ * a failed step. `npm run test:long -- kills` runs the steps with that word in their title, and `--tenth`
+ * runs a tenth of each step's seeds and rounds.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -51,7 +52,10 @@ const fileSeeds = {
   'files-deltas': 40,
 };
 
-/** @type {readonly { title: string, script: string, options: readonly string[], env?: Record<string, string> }[]} */
+/**
+ * @type {readonly { title: string, script: string, options: readonly string[], env?: Record<string, string>
+ *   }[]}
+ */
 const steps = [
   {
     title: 'kills of a leader at every step of a publish',

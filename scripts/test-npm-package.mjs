@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 /**
- * `npm run test:npm-package`: installs this commit with the commands of docs/embedding.md under each supported npm, each time as a
- * plain user in an empty home. Run as root it becomes the user nobody. Then that user runs the README's commands for a fresh clone.
+ * `npm run test:npm-package`: installs this commit with the commands of docs/embedding.md under each
+ * supported npm, each time as a plain user in an empty home. Run as root it becomes the user nobody. Then
+ * that user runs the README's commands for a fresh clone.
  *
  * The part `cure` compiles SQLite, and so needs Python 3, make and a C++ compiler.
  */

@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 /**
- * `npm run test:outside` tests docs/guarantees.md from outside. In each run, five real nodes serve concurrent clients among random
- * faults, and a checker that shares no code with Grove judges the recorded history. The parts are in test/outside.
+ * `npm run test:outside` tests docs/guarantees.md from outside. In each run, five real nodes serve concurrent
+ * clients among random faults, and a checker that shares no code with Grove judges the recorded history. The
+ * parts are in test/outside.
  *
  *   --seed N, --seeds N   the first seed, and how many are played. Default: 1 and 1
  *   --seconds N           how long a run has faults. Default: 45

@@ -1,12 +1,15 @@
 #!/usr/bin/env node
 /**
- * `npm run test:packages`: builds the packages, and tries the one for x64 on machines that boot a real systemd. They have a
- * network of their own, so nothing reaches another machine, and port 7891 may be taken here.
+ * `npm run test:packages`: builds the packages, and tries the one for x64 on machines that boot a real
+ * systemd. They have a network of their own, so nothing reaches another machine, and port 7891 may be taken
+ * here.
  *
  * It needs root, and on Debian for x64:
- *   apt-get install debootstrap systemd-container iproute2 nftables curl dpkg-dev gnupg lintian binutils-aarch64-linux-gnu libstdc++6-arm64-cross libatomic1-arm64-cross qemu-user-static
- * The parts `roles` and `restore` also need rclone 1.65 or newer on the PATH, as a static program. Debian's is too old; conda-forge has one.
- * The first run fetches Debian, which is kept in node_modules/.cache/packages.
+ *   apt-get install debootstrap systemd-container iproute2 nftables curl dpkg-dev gnupg lintian
+ *   binutils-aarch64-linux-gnu libstdc++6-arm64-cross libatomic1-arm64-cross qemu-user-static
+ * The parts `roles` and `restore` also need rclone 1.65 or newer on the PATH, as a static program. Debian's
+ * is too old; conda-forge has one. The first run fetches Debian, which is kept in
+ * node_modules/.cache/packages.
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
@@ -143,7 +146,10 @@ const allParts = [
 const root = join(import.meta.dirname, '..');
 /** @type {{ readonly [version: string]: string }} */
 const releases = { 12: 'bookworm', 13: 'trixie' };
-/** What the package depends on, the shells whose completions are tried, systemd, and the services of the recipes. */
+/**
+ * What the package depends on, the shells whose completions are tried, systemd, and the services of the
+ * recipes.
+ */
 const included =
   'libatomic1,zsh,fish,systemd,systemd-sysv,dbus,iproute2,sudo,curl,openssl,openssh-server,openssh-client,chrony,nginx-light,nftables,procps,wireguard-tools,wireguard-go,iputils-ping';
 /** Debian's libraries for 64-bit Arm, which emulated programs load. */

@@ -1,16 +1,20 @@
-/** Counts a vitest JSON report. Kept apart from the runner so that a test can show it never reports a broken run as a good one. */
+/**
+ * Counts a vitest JSON report. Kept apart from the runner so that a test can show it never reports a broken
+ * run as a good one.
+ */
 import { relative } from 'node:path';
 
 /**
  * @typedef {{ numPassedTests: number, numFailedTests: number, numPendingTests: number, numTodoTests: number,
  *   testResults: FileResult[] }} Report
- * @typedef {{ name: string, status: string, assertionResults: { status: string, fullName: string }[] }} FileResult
+ * @typedef {{ name: string, status: string, assertionResults: { status: string, fullName: string }[] }}
+ *   FileResult
  */
 
 /**
  * A file that could not be loaded has no failed test, an error outside any test neither, and a run that found
- * no test at all proves nothing: each counts as a failure. So does a run with skipped tests, except on a system other than
- * Linux, for which some tests are not meant.
+ * no test at all proves nothing: each counts as a failure. So does a run with skipped tests, except on a
+ * system other than Linux, for which some tests are not meant.
  * @param {Report | null} report null when vitest wrote none
  * @param {boolean} exitedWell vitest's own verdict
  * @param {NodeJS.Platform} platform
@@ -30,7 +34,8 @@ export function summarise(report, exitedWell, platform = process.platform) {
 }
 
 /**
- * One line for each failed test. A file that failed outside its tests gets one line, and so does a skipped test where that fails the run.
+ * One line for each failed test. A file that failed outside its tests gets one line, and so does a skipped
+ * test where that fails the run.
  * @param {readonly FileResult[]} files
  * @param {string} root the directory to which the printed paths are relative
  * @param {NodeJS.Platform} platform

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * `npm run try:arm`: runs this build on an emulated 64-bit Arm. The command line answers, a simulation passes its checks,
- * and three nodes on Arm form a grove with one on this machine and follow it.
+ * `npm run try:arm`: runs this build on an emulated 64-bit Arm. The command line answers, a simulation passes
+ * its checks, and three nodes on Arm form a grove with one on this machine and follow it.
  *
  * It needs, on Debian or Ubuntu on x64:
  *   apt-get install qemu-user-static libstdc++6-arm64-cross libatomic1-arm64-cross

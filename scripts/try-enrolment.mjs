@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 /**
- * `npm run try:enrolment`: fifty new nodes join a grove, each started by one command with the same token and the same app
- * file. All become members, their apps follow a published param, and the token is refused after its time.
+ * `npm run try:enrolment`: fifty new nodes join a grove, each started by one command with the same token and
+ * the same app file. All become members, their apps follow a published param, and the token is refused after
+ * its time.
  *
  *   npm run try:enrolment -- 10     with another number of nodes
  */

@@ -1,6 +1,7 @@
 /**
- * Tests and cases that only `npm run test:long` plays: further seeds, moments and sizes of one behaviour. A short run does not
- * declare them, so that a skipped test always means that the machine lacks something. Whole files go into a folder named `long`.
+ * Tests and cases that only `npm run test:long` plays: further seeds, moments and sizes of one behaviour. A
+ * short run does not declare them, so that a skipped test always means that the machine lacks something.
+ * Whole files go into a folder named `long`.
  */
 import { it } from 'vitest';
 

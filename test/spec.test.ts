@@ -1,5 +1,6 @@
 /**
- * Every rule of docs/spec is implemented and tested, and the checker finds each kind of missing or wrong reference.
+ * Every rule of docs/spec is implemented and tested, and the checker finds each kind of missing or wrong
+ * reference.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

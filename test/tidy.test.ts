@@ -1,4 +1,7 @@
-/** The project's own rules, held against its files. Each check is also shown a defect, because one that cannot fail proves nothing. */
+/**
+ * The project's own rules, held against its files. Each check is also shown a defect, because one that cannot
+ * fail proves nothing.
+ */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -29,7 +32,7 @@ import {
 } from './tidy/repository.ts';
 import { checkPathPatterns, forgetParsed, readTree, treeOf } from './tidy/tree.ts';
 import { checkWatchers } from './tidy/watchers.ts';
-import { checkCommentWords, checkWords } from './tidy/words.ts';
+import { checkCommentWidths, checkCommentWords, checkWords } from './tidy/words.ts';
 import { checkRawTimers, checkXState } from './tidy/xstate.ts';
 
 const project = readTree(join(import.meta.dirname, '..'));
@@ -64,6 +67,7 @@ describe('the project', () => {
     ['gives a reason for every dependency', checkDependencies],
     ['uses one word for one thing in what operators read', checkWords],
     ['has no private words in its comments', checkCommentWords],
+    ['wraps its comments at the width of the code', checkCommentWidths],
     ['keeps the cells of its tables short', checkTableCells],
     ['has no dead link between its pages', checkLinks],
     ['has each file and folder that its pages name', checkNamedPaths],
@@ -112,6 +116,16 @@ describe('the check of words', () => {
       'docs/spec/a.md': 'A payload is signed.',
     });
     expect(checkWords(tree)).toEqual([]);
+  });
+});
+
+describe('the check of widths', () => {
+  it.each([
+    [110, 0],
+    [111, 2],
+  ])('judges comments of %i columns', (columns, count) => {
+    const text = `${'// a'.padEnd(columns, 'a')}\n/**\n${' * a'.padEnd(columns, 'a')}\n */`;
+    expect(checkCommentWidths(treeOf({ 'test/a.ts': text }))).toHaveLength(count);
   });
 });
 

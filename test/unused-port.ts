@@ -1,7 +1,7 @@
 /**
- * Ports for tests that name one before it is bound, or bind it again after a restart. Another test must not get such a port meanwhile.
- * So these ports lie below those that the system hands out for port 0, and each has a second port as its lock, which the
- * process of the test keeps bound until it ends.
+ * Ports for tests that name one before it is bound, or bind it again after a restart. Another test must not
+ * get such a port meanwhile. So these ports lie below those that the system hands out for port 0, and each
+ * has a second port as its lock, which the process of the test keeps bound until it ends.
  */
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';

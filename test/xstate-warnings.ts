@@ -1,6 +1,6 @@
 /**
- * Runs before every test file, and fails it when XState warns meanwhile. XState only prints what is a mistake of ours, such as an
- * event for an actor that has stopped, and a daemon says nothing of it at all.
+ * Runs before every test file, and fails it when XState warns meanwhile. XState only prints what is a mistake
+ * of ours, such as an event for an actor that has stopped, and a daemon says nothing of it at all.
  */
 import { afterAll, expect } from 'vitest';
 

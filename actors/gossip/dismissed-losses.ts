@@ -1,4 +1,6 @@
-/** Carries the dismissal of a loss from the leader to the member that had the loss. See `report-healing.ts`. */
+/**
+ * Carries the dismissal of a loss from the leader to the member that had the loss. See `report-healing.ts`.
+ */
 
 import { healingNote } from '../../src/node/ports/index.ts';
 import { dismissedIn, healingOf, type RelayState } from '../../src/node/protocol/index.ts';

@@ -1,4 +1,7 @@
-/** The states of a node's tree and reports, for observers outside the actor system. Each is undefined while its actor is being replaced. */
+/**
+ * The states of a node's tree and reports, for observers outside the actor system. Each is undefined while
+ * its actor is being replaced.
+ */
 import type { AnyActorRef } from 'xstate';
 import { reportsName, treeName } from '../../machines/index.ts';
 import type { RelayState, TreeState } from '../../src/node/protocol/index.ts';

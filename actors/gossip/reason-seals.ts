@@ -13,7 +13,10 @@ export type SealReason = (app: string, reason: AppReason, leaderKey: string) => 
 const keptMax = 2 * attachedTroublesMax;
 
 // g[impl report.reason]
-/** An unchanged reason keeps its seal. A new seal has new random bytes, and would make every report look like news. */
+/**
+ * An unchanged reason keeps its seal. A new seal has new random bytes, and would make every report look like
+ * news.
+ */
 export function reasonSeals(
   ports: Pick<GrovePorts, 'signer' | 'random'>,
   secretsOfApps: () => readonly string[],

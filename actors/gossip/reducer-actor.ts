@@ -1,6 +1,6 @@
 /**
- * Actor logic around a pure function from state and event to state and outputs. The tree and the reports have no
- * states to draw, so they are no statecharts.
+ * Actor logic around a pure function from state and event to state and outputs. The tree and the reports have
+ * no states to draw, so they are no statecharts.
  */
 import type { ActorLogic, AnyActorRef, AnyActorScope, EventObject, Snapshot } from 'xstate';
 import type { Clock } from '../../src/node/ports/index.ts';
@@ -97,7 +97,10 @@ export class NamedTimers {
     return this.#armed.values();
   }
 
-  /** Replaces the timer of this name. `longerMs` is asked when it is due, and postpones it unless it answers 0. */
+  /**
+   * Replaces the timer of this name. `longerMs` is asked when it is due, and postpones it unless it answers
+   * 0.
+   */
   set<Event extends EventObject>(name: string, event: Event, delayMs: number, longerMs?: () => number): void {
     this.clear(name);
     const cancel = raiseLater(this.#clock, this.#self, event, delayMs);
@@ -105,7 +108,10 @@ export class NamedTimers {
     this.#armed.set(name, { type: event.type, firesAt: this.#clock.now() + delayMs, longerMs, cancel });
   }
 
-  /** Call before each event's step. Clears the timer that sent the event, or re-arms it and returns true if its `longerMs` grants more time. */
+  /**
+   * Call before each event's step. Clears the timer that sent the event, or re-arms it and returns true if
+   * its `longerMs` grants more time.
+   */
   postpones(event: EventObject): boolean {
     const name = this.#names.get(event);
     if (name === undefined) return false;

@@ -1,8 +1,8 @@
 /**
  * Seals the status lines of this node's apps for its reports, and opens those of other members on the leader.
  *
- * A line may change with every check, and sites pay for idle bytes. So changed lines cause at most one report an hour. In between they
- * go along with any report that has another cause, such as the hourly one.
+ * A line may change with every check, and sites pay for idle bytes. So changed lines cause at most one report
+ * an hour. In between they go along with any report that has another cause, such as the hourly one.
  */
 import {
   hideSecrets,
@@ -26,7 +26,10 @@ export class StatusLines {
   readonly #part: () => ReportPart;
   /** This node's lines as JSON, as they were printed, and as the leader may see them. */
   #own = { printed: noLines, lines: [] as readonly StatusLine[] };
-  /** Those of the last report. Unchanged lines keep their seal, because a new one has new random bytes and would cross every link again. */
+  /**
+   * Those of the last report. Unchanged lines keep their seal, because a new one has new random bytes and
+   * would cross every link again.
+   */
   #reported = { printed: noLines, leaderKey: null as string | null, sealed: null as string | null };
   /** When the lines last caused a report, by the monotonic clock. */
   #causedMs = Number.NEGATIVE_INFINITY;

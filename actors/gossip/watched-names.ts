@@ -1,9 +1,9 @@
 /**
  * The params that the program around this node follows with `node.watch`, for the node's report.
  *
- * A program may begin and end watchers in a loop, and each change of the list costs a report on a metered line. So the list grows at
- * once, but shrinks only a few times an hour. In between, the name of an ended watcher stays listed, which does no harm: at worst
- * this node tries a value that it no longer needs.
+ * A program may begin and end watchers in a loop, and each change of the list costs a report on a metered
+ * line. So the list grows at once, but shrinks only a few times an hour. In between, the name of an ended
+ * watcher stays listed, which does no harm: at worst this node tries a value that it no longer needs.
  */
 import { watchedNamesMax } from '../../src/node/protocol/index.ts';
 

@@ -1,4 +1,7 @@
-/** Watches the bytes of a payload arrive over a link, for the join and for the tree. Bytes are counted only while one of the two waits for a payload. */
+/**
+ * Watches the bytes of a payload arrive over a link, for the join and for the tree. Bytes are counted only
+ * while one of the two waits for a payload.
+ */
 import type { ArrivalInput, LinkReceiving } from '../../machines/supervisor/join-events.ts';
 import type { Clock, Link } from '../../src/node/ports/index.ts';
 import {
@@ -13,7 +16,10 @@ import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 
 // g[impl membership.join-silent]
-/** Tells the join once that the payload makes progress. The join then starts its time-outs and this actor again. */
+/**
+ * Tells the join once that the payload makes progress. The join then starts its time-outs and this actor
+ * again.
+ */
 export function arrivalActor({ links, ports: { clock } }: Needs<'links', 'clock'>) {
   return callbackActor<{ type: string }, ArrivalInput>(({ input: { linkId, part }, sendBack, inbox }) => {
     const link = linkId === null ? undefined : links.get(linkId);
@@ -32,7 +38,10 @@ export function arrivalActor({ links, ports: { clock } }: Needs<'links', 'clock'
 }
 
 // g[impl gossip.ask-one]
-/** For the timer of a request over this link: how much longer to wait, in milliseconds. 0 when the link is silent. */
+/**
+ * For the timer of a request over this link: how much longer to wait, in milliseconds. 0 when the link is
+ * silent.
+ */
 export function whileAnswering(link: Link, clock: Clock): () => number {
   const first = countOf(link, clock);
   let progress = first;
@@ -47,8 +56,8 @@ export function whileAnswering(link: Link, clock: Clock): () => number {
 
 // g[impl gossip.pull]
 /**
- * Like `whileAnswering`, for an eager link without a request: waits only while a line is unfinished. The waits double, so that on a fast
- * line a graft is hardly delayed.
+ * Like `whileAnswering`, for an eager link without a request: waits only while a line is unfinished. The
+ * waits double, so that on a fast line a graft is hardly delayed.
  */
 export function whilePushing(link: Link, clock: Clock): () => number {
   const sinceMs = clock.monotonicMs();

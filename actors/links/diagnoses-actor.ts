@@ -1,9 +1,10 @@
 /**
- * This node's part in diagnoses: it asks as the leader, forwards as a hub, and answers as the member. A ping is the first half of one.
- * `src/node/protocol/wire/diagnosis.ts` has the four steps.
+ * This node's part in diagnoses: it asks as the leader, forwards as a hub, and answers as the member. A ping
+ * is the first half of one. `src/node/protocol/wire/diagnosis.ts` has the four steps.
  *
- * What must always hold: a node takes each step of an exchange once, in order, signed by its author, and from its neighbour on the route. So
- * no member can make a hub send anything that the leader did not ask for. The plain output is in no event, because the inspector shows events.
+ * What must always hold: a node takes each step of an exchange once, in order, signed by its author, and from
+ * its neighbour on the route. So no member can make a hub send anything that the leader did not ask for. The
+ * plain output is in no event, because the inspector shows events.
  */
 
 import { sendFrom } from '../../machines/index.ts';
@@ -45,7 +46,10 @@ interface Exchange {
 
 const exchangesMax = 64;
 const roundTripMs = 10_000;
-/** Time-out for the answer. Together with the challenge's round trip, it stays below the client's time-out of 90 s. */
+/**
+ * Time-out for the answer. Together with the challenge's round trip, it stays below the client's time-out of
+ * 90 s.
+ */
 const answerMs = diagnoseTimeoutMsMax + 18_000;
 
 // g[impl diagnose.exchange]

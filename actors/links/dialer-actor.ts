@@ -31,7 +31,10 @@ export function dialerActor({ ports, links }: Needs<'links', 'transport'>) {
   });
 }
 
-/** Probes from a new source port, so that no mapping of a NAT or firewall helps. The probe ends by itself within seconds. */
+/**
+ * Probes from a new source port, so that no mapping of a NAT or firewall helps. The probe ends by itself
+ * within seconds.
+ */
 export function proberActor({ ports: { transport } }: Needs<never, 'transport'>) {
   return callbackActor<{ type: string }, PeerTarget>(({ input, sendBack }) => {
     const tell = (isReached: boolean) =>

@@ -1,4 +1,6 @@
-/** Hands the `enrolment` messages of the wires to the enrolment service, which lives outside the actor system. */
+/**
+ * Hands the `enrolment` messages of the wires to the enrolment service, which lives outside the actor system.
+ */
 import { enrolmentsName, sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { EnrolmentHeard, LinkEnded, LinkReady } from '../../machines/peer/peer-events.ts';
 import type {
@@ -12,7 +14,9 @@ import { callbackActor } from '../inbox.ts';
 
 type EnrolmentNeeds = { readonly enrolments: WiredEnrolmentLines; readonly links: ReadonlyMap<string, Link> };
 
-/** Represents the enrolment service in the actor system, so that its messages have a sender and a receiver. */
+/**
+ * Represents the enrolment service in the actor system, so that its messages have a sender and a receiver.
+ */
 export function enrolmentsActor({ enrolments, links }: EnrolmentNeeds) {
   return callbackActor<EnrolmentHeard | LinkReady | LinkEnded, Record<never, never>>(
     ({ receive, self, system }) =>
@@ -21,7 +25,8 @@ export function enrolmentsActor({ enrolments, links }: EnrolmentNeeds) {
         if (event.type === 'enrolment.heard') return enrolments.heard(linkId, event.message);
         if (event.type === 'link.ended') return enrolments.gone(linkId);
         const link = links.get(linkId);
-        // The enrolment service keeps its peers when this actor is replaced, so the sender is looked up for each message.
+        // The enrolment service keeps its peers when this actor is replaced, so the sender is looked up for
+        // each message.
         if (link !== undefined)
           enrolments.greeted(link, (message) =>
             sendFrom(system.get(enrolmentsName) ?? self, wireOfLink(system, linkId), message),

@@ -1,4 +1,7 @@
-/** Client and server of an introduction, in which a member sends its version to a node that does not know the member's key. */
+/**
+ * Client and server of an introduction, in which a member sends its version to a node that does not know the
+ * member's key.
+ */
 import type { AnyActorRef } from 'xstate';
 import type { IntroductionEnded } from '../../machines/dial/dial-events.ts';
 import { applierName, sendFrom } from '../../machines/index.ts';
@@ -17,8 +20,8 @@ import { orWarning } from '../store-failure.ts';
 
 // g[impl dial.introduction]
 /**
- * Asks at one address. The applier judges the version like that of any peer, so the stranger gains no trust here: it becomes a
- * member only when its version is in force.
+ * Asks at one address. The applier judges the version like that of any peer, so the stranger gains no trust
+ * here: it becomes a member only when its version is in force.
  */
 export function introductionActor(needs: Needs<'work' | 'cache', 'transport' | 'signer'>) {
   const { work } = needs;
@@ -67,7 +70,10 @@ export function capacityOfRoster(
 }
 
 // g[impl dial.introduction]
-/** Shows the version in force to the members that it lists. The trust gate alone would let former members in. Returns how to stop. */
+/**
+ * Shows the version in force to the members that it lists. The trust gate alone would let former members in.
+ * Returns how to stop.
+ */
 export function offerIntroductions(
   needs: Needs<'cache' | 'log', 'transport' | 'store'>,
   inbox: Inbox,

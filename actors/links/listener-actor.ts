@@ -1,6 +1,6 @@
 /**
- * The endpoint as an actor: it accepts inbound links, sets the trust gate of gossip, and reports sleep, clock and
- * network changes.
+ * The endpoint as an actor: it accepts inbound links, sets the trust gate of gossip, and reports sleep, clock
+ * and network changes.
  */
 import type { LinkAccepted, LinkReject, TrustSet, WorldChanged } from '../../machines/events.ts';
 import type { ToReports } from '../../machines/gossip-events.ts';
@@ -60,7 +60,8 @@ export function listenerActor(
         links.delete(linkId);
       };
       // g[impl membership.supervision]
-      // A link gets its peer actor in the turn in which it opens. One without was dropped by an actor that failed meanwhile.
+      // A link gets its peer actor in the turn in which it opens. One without was dropped by an actor that
+      // failed meanwhile.
       const rejectOwnerless = () => {
         for (const linkId of [...links.keys()])
           if (system.get(peerName(linkId)) === undefined)
@@ -84,7 +85,8 @@ export function listenerActor(
           // Without members this node has left its grove: the close code must not blame the peer.
           if (members.length === 0) return { code: closeCodes.ok, reason: 'this node takes no links now' };
           const seq = removedAt.get(fingerprint);
-          // Only a new connection shows that a machine runs: the link of a dead one stays open until its time-out.
+          // Only a new connection shows that a machine runs: the link of a dead one stays open until its
+          // time-out.
           if (seq !== undefined && address !== undefined) formerCalled(fingerprint);
           // g[impl terms.removed]
           if (seq !== undefined && admitsFormer) return null;
@@ -94,7 +96,8 @@ export function listenerActor(
         });
       });
 
-      // Keep the transport's trust gate, so that replacing this actor costs no link. A stopping node has already closed the gate.
+      // Keep the transport's trust gate, so that replacing this actor costs no link. A stopping node has
+      // already closed the gate.
       return () => {
         stopListening();
         stopOffering();
@@ -108,7 +111,10 @@ const lookEveryMs = 15_000;
 /** Longer than the delay of a timer on a busy machine. */
 const jumpMs = 5_000;
 
-/** Notices that the machine slept, that its clock was set, or that its network changed, by looking now and then. Each look ends with `looked`. */
+/**
+ * Notices that the machine slept, that its clock was set, or that its network changed, by looking now and
+ * then. Each look ends with `looked`.
+ */
 function watchWorld(
   { clock, host }: { readonly clock: Clock; readonly host: Host },
   changed: (what: 'slept' | 'network' | 'clock') => void,
@@ -127,7 +133,8 @@ function watchWorld(
     const monotonicPassed = clock.monotonicMs() - monotonic;
     wall += wallPassed;
     monotonic += monotonicPassed;
-    // The monotonic clock stands still in sleep on some systems and runs on in others: then the timer is late.
+    // The monotonic clock stands still in sleep on some systems and runs on in others: then the timer is
+    // late.
     if (wallPassed - monotonicPassed > jumpMs || monotonicPassed > lookEveryMs + jumpMs) changed('slept');
     else if (monotonicPassed - wallPassed > jumpMs) changed('clock');
     const state = host.networkState();

@@ -1,6 +1,7 @@
 /**
- * Sends the payloads of one link. A slow peer must not make the node queue a line for each version. So while the link has unsent
- * bytes, or the node has no free send slot, the sender holds back one payload, and a newer payload replaces it.
+ * Sends the payloads of one link. A slow peer must not make the node queue a line for each version. So while
+ * the link has unsent bytes, or the node has no free send slot, the sender holds back one payload, and a
+ * newer payload replaces it.
  */
 
 import type { SendVersion } from '../../machines/peer/peer-events.ts';
@@ -29,7 +30,8 @@ export class PayloadSender {
   // g[impl gossip.one-queued]
   send(wanted: SendVersion): void {
     const held = this.#held;
-    // The peer never receives a held payload that is superseded, so the newer payload keeps the held one's patch base.
+    // The peer never receives a held payload that is superseded, so the newer payload keeps the held one's
+    // patch base.
     if (held !== null && wanted.base === held.hash)
       this.#held = { ...held, seq: wanted.seq, hash: wanted.hash };
     else if (held !== null || this.#parts.link.waitingBytes > 0) this.#held = wanted;
@@ -43,7 +45,10 @@ export class PayloadSender {
     if (held !== null) this.send(held);
   };
 
-  /** Before a close: the held payload goes behind the unsent bytes, or is dropped if it needs a slot and gets none. */
+  /**
+   * Before a close: the held payload goes behind the unsent bytes, or is dropped if it needs a slot and gets
+   * none.
+   */
   sendLast(options: { readonly needsSlot: boolean }): void {
     if (this.#held !== null) this.#write(this.#held, options);
     this.#held = null;
@@ -52,7 +57,8 @@ export class PayloadSender {
   #write(wanted: SendVersion, { needsSlot }: { readonly needsSlot: boolean }): void {
     const { link, wire, cache, slots, inbox } = this.#parts;
     const payload = cache.get(wanted);
-    // The line of an old payload may be evicted from memory. The tree has already sent its successor to this link.
+    // The line of an old payload may be evicted from memory. The tree has already sent its successor to this
+    // link.
     if (payload === null) return;
     const { line, size } = this.#lineOf(payload, wanted);
     if (needsSlot && !slots.ask(link.id, size, inbox.callback('slot.freed', this.sendHeld))) {
@@ -69,7 +75,8 @@ export class PayloadSender {
     const { cache } = this.#parts;
     const patch = base === null ? null : cache.patchFrom({ seq: baseSeq, hash: base }, payload);
     const line = patch ?? payload.line;
-    // After an outage all members catch up together, so a long patch from an older base needs a send slot like a whole payload.
+    // After an outage all members catch up together, so a long patch from an older base needs a send slot
+    // like a whole payload.
     const isLongCatchUp = base !== payload.patch?.base && line.length > announceFirstBytesMax;
     return { line, size: { bytes: line.length, isWhole: patch === null || isLongCatchUp } };
   }

@@ -1,6 +1,6 @@
 /**
- * Notices a replaced machine that still runs. Its apps may serve customers and take data, although the grove no longer reaches them. The
- * machine itself cannot report that, so the node that refuses its key does.
+ * Notices a replaced machine that still runs. Its apps may serve customers and take data, although the grove
+ * no longer reaches them. The machine itself cannot report that, so the node that refuses its key does.
  */
 import { declareNote } from '../../src/node/ports/index.ts';
 import {
@@ -21,7 +21,10 @@ const returnedNote = declareNote<readonly ReturnedMachine[]>('returnedMachines',
 const notedEveryMs = 60 * 60_000;
 
 // g[impl report.returned]
-/** Notes a former member's attempt to connect, if another member has its label now. Returns whether the note has changed. */
+/**
+ * Notes a former member's attempt to connect, if another member has its label now. Returns whether the note
+ * has changed.
+ */
 export function noteReturnedMachine(
   { ports, cache, log }: Needs<'cache' | 'log', 'store' | 'clock'>,
   fingerprint: string,

@@ -1,7 +1,8 @@
 /**
  * Carries a message one hop along a route that the leader has named, as diagnoses and `run` do.
  *
- * What must always hold: a node takes a message only on a route of its own leader, and only over the link of its neighbour on that route.
+ * What must always hold: a node takes a message only on a route of its own leader, and only over the link of
+ * its neighbour on that route.
  */
 import type { AnyActorRef } from 'xstate';
 import { sendFrom, wireOfLink } from '../../machines/index.ts';
@@ -30,7 +31,10 @@ export function openRouteRelay<Message extends DiagnosisMessage | RunMessage>(
     return sender !== undefined && sender === links.get(linkId)?.fingerprint;
   }
 
-  /** Drops the message without a link to the next hop, or when that link has more than `waitingBytesMax` to send. */
+  /**
+   * Drops the message without a link to the next hop, or when that link has more than `waitingBytesMax` to
+   * send.
+   */
   function send(message: Message, waitingBytesMax = Number.POSITIVE_INFINITY): void {
     const next = neighbourOf(message, 1);
     const link = Object.values(noticesOf(system).links.links).find(

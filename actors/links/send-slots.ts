@@ -1,6 +1,6 @@
 /**
- * Bounds the payloads that wait in a node's send buffers. A hub that sent a long payload to a thousand members at
- * once would hold a copy for each of them.
+ * Bounds the payloads that wait in a node's send buffers. A hub that sent a long payload to a thousand
+ * members at once would hold a copy for each of them.
  */
 import type { Clock, Link } from '../../src/node/ports/index.ts';
 import {
@@ -90,7 +90,10 @@ export class SendSlots {
     if (isWhole) this.#wholeCount += sign;
   }
 
-  /** Closes links that hold a slot and read too slowly. Otherwise peers that only answer keep-alives could block all slots for ever. */
+  /**
+   * Closes links that hold a slot and read too slowly. Otherwise peers that only answer keep-alives could
+   * block all slots for ever.
+   */
   #watchHolders(): void {
     const holders = [...this.#taken.values()].map((taken) => ({ taken, before: taken.link.waitingBytes }));
     this.#timer.set(slotLookMs, () => {
@@ -98,7 +101,8 @@ export class SendSlots {
       for (const { taken, before } of holders) {
         const { link, size } = taken;
         taken.looks += 1;
-        // Flow control takes a longer line in steps of half a window, which lie minutes apart on a slow line. So its mean rate counts.
+        // Flow control takes a longer line in steps of half a window, which lie minutes apart on a slow line.
+        // So its mean rate counts.
         const read =
           size.bytes > versionLineBytesMax
             ? { bytes: size.bytes - link.waitingBytes, atMs: taken.looks * slotLookMs }

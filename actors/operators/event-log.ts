@@ -1,6 +1,7 @@
 /**
- * The node's event log: gives every event an id and a time, keeps it, and delivers it to readers. Ids ascend across
- * restarts and clock changes. Written in batches: a batch is lost only when the process dies within it.
+ * The node's event log: gives every event an id and a time, keeps it, and delivers it to readers. Ids ascend
+ * across restarts and clock changes. Written in batches: a batch is lost only when the process dies within
+ * it.
  */
 
 import type { AnyOperatorEvent } from '../../machines/grove-events.ts';
@@ -14,7 +15,9 @@ import { storeFailureOf, whenStoreFails } from '../store-failure.ts';
 import { throwUncaught } from '../timers.ts';
 import { EventReader, type EventSource } from './event-reader.ts';
 
-/** Events wait this long at most, so that several are written in one batch. A killed process loses that batch. */
+/**
+ * Events wait this long at most, so that several are written in one batch. A killed process loses that batch.
+ */
 const batchMs = 50;
 /** Delay after a failed write. It is long, because a full disk rarely recovers at once. */
 const retryMs = 10_000;
@@ -64,7 +67,10 @@ export function createEventLog(parts: {
     timer.set(delayMs, flush);
   }
 
-  /** A subscriber's error is thrown from a timer, as an uncaught one: it must not end the work that caused the event. */
+  /**
+   * A subscriber's error is thrown from a timer, as an uncaught one: it must not end the work that caused the
+   * event.
+   */
   function offer(deliver: (delivery: EventDelivery) => boolean, delivery: EventDelivery): boolean {
     try {
       return deliver(delivery);
@@ -90,7 +96,10 @@ export function createEventLog(parts: {
   return {
     append,
     // i[impl events.answered]
-    /** Marks a gap if the last process stored this version, and died before it had written the version's event. */
+    /**
+     * Marks a gap if the last process stored this version, and died before it had written the version's
+     * event.
+     */
     noteMissing(version: VersionHead) {
       if (kept.lacks(version)) append({ type: 'gap', seq: version.seq });
     },

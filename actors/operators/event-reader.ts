@@ -11,7 +11,9 @@ export interface EventSource {
   readonly oldest: string;
   /** Whether an event is still held in memory. */
   holds(id: string): boolean;
-  /** The next events, oldest first. An empty batch means the end of the log; null when the log cannot be read. */
+  /**
+   * The next events, oldest first. An empty batch means the end of the log; null when the log cannot be read.
+   */
   after(since: string): readonly StoredEvent[] | null;
 }
 
@@ -30,7 +32,8 @@ export class EventReader {
   constructor(source: EventSource, since: string | null, deliver: (delivery: EventDelivery) => boolean) {
     this.#source = source;
     this.#deliver = deliver;
-    // A killed process may have lost events that it had delivered, so `since` may be ahead of the log. Resume with the next new event.
+    // A killed process may have lost events that it had delivered, so `since` may be ahead of the log. Resume
+    // with the next new event.
     this.#cursor = since === null || since > source.newest ? source.newest : since;
     if (since !== null && since !== '' && since < source.oldest && !source.holds(since))
       this.#gapTo = source.oldest;
@@ -57,7 +60,10 @@ export class EventReader {
     this.#advancing = false;
   }
 
-  /** A new event. A reader that is up to date receives it directly; a slower one reads it from the store later. */
+  /**
+   * A new event. A reader that is up to date receives it directly; a slower one reads it from the store
+   * later.
+   */
   appended(event: StoredEvent, before: string): void {
     if (this.#takes() && !this.#advancing && this.#cursor === before && this.#gapTo === null) {
       // Events that the subscriber causes are delivered when it has returned.
@@ -101,7 +107,9 @@ export class EventReader {
     this.#offer({ kind: 'gap', from: this.#cursor, to });
   }
 
-  /** Delivers one event, and before it the gap of lost events. Returns false when the reader accepts no more. */
+  /**
+   * Delivers one event, and before it the gap of lost events. Returns false when the reader accepts no more.
+   */
   #pass(event: StoredEvent): boolean {
     const { lostTo } = this.#source;
     if (this.#cursor < lostTo && event.id > lostTo) {

@@ -1,6 +1,6 @@
 /**
- * Keeps the callbacks of pending operator requests. Each is answered exactly once, at the latest when the node
- * stops.
+ * Keeps the callbacks of pending operator requests. Each is answered exactly once, at the latest when the
+ * node stops.
  */
 import { refuse } from '../../src/node/protocol/index.ts';
 import type { Json, Refusal, Result } from '../../src/node/protocol/types.ts';

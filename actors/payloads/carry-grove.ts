@@ -1,4 +1,7 @@
-/** Carries members, groups, values, the file record and the secrets that this node can open from a grove without a leader into a new grove. */
+/**
+ * Carries members, groups, values, the file record and the secrets that this node can open from a grove
+ * without a leader into a new grove.
+ */
 import type { Found } from '../../machines/events.ts';
 import {
   capacityOf,
@@ -22,9 +25,9 @@ export interface CarriedGrove {
 
 // g[impl secret.prepared]
 /**
- * Prepares the content that a new grove inherits, without side effects. Call it before leaving the old grove, which deletes the
- * members' keys. A refusal means that the new grove cannot be founded.
- * It yields whenever the event loop should have a turn.
+ * Prepares the content that a new grove inherits, without side effects. Call it before leaving the old grove,
+ * which deletes the members' keys. A refusal means that the new grove cannot be founded. It yields whenever
+ * the event loop should have a turn.
  */
 export function* carryWork(
   { ports, links, work }: Needs<'links' | 'work', 'store' | 'signer' | 'random' | 'clock'>,

@@ -1,9 +1,10 @@
 /**
  * The leader's record of the labels that an admin chose.
  *
- * A params file names a site by its label, so the machine with that label gets the site's secrets. A machine with a token chooses its
- * label by its host name or by the moment at which it joins, and could pose as a site that is still to come. A label that another key
- * had may still stand in the file beside that key's secrets.
+ * A params file names a site by its label, so the machine with that label gets the site's secrets. A machine
+ * with a token chooses its label by its host name or by the moment at which it joins, and could pose as a
+ * site that is still to come. A label that another key had may still stand in the file beside that key's
+ * secrets.
  *
  * What must always hold: a label is recorded for a key only by an admin's `invite` or `rename`.
  */
@@ -13,7 +14,10 @@ import type { LabelOrigin } from '../../src/node/protocol/index.ts';
 import type { Member, Payload } from '../../src/node/protocol/types.ts';
 
 // g[impl secret.own-label]
-/** For a valid change on top of `before`. A rename to the label that the member has confirms that label, whoever had it earlier. */
+/**
+ * For a valid change on top of `before`. A rename to the label that the member has confirms that label,
+ * whoever had it earlier.
+ */
 export function noteChosenLabel(
   store: GroveStore,
   change: PublishRequest['change'],

@@ -23,7 +23,10 @@ export function floorOfRejoinRoute(store: GroveStore): GroveFloor | null {
 }
 
 // g[impl healing.unwritable] g[impl healing.unrecorded]
-/** The codes of the store's problems. A copy in memory may lack a version that the disk still has, and so claims no loss. */
+/**
+ * The codes of the store's problems. A copy in memory may lack a version that the disk still has, and so
+ * claims no loss.
+ */
 export function storageCodes(
   { disk, access, unwritable, unrecorded, damage }: StoreCondition,
   lacksVersion: boolean,

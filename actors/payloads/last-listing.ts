@@ -23,7 +23,10 @@ export function lastListing(store: GroveStore, fingerprint: string): LastListing
   return null;
 }
 
-/** The base version of a recovery or a new grove: `from`, or by default the last version that listed this node. */
+/**
+ * The base version of a recovery or a new grove: `from`, or by default the last version that listed this
+ * node.
+ */
 export function trustedVersion(
   store: GroveStore,
   fingerprint: string,
@@ -45,7 +48,10 @@ export function trustedVersion(
 }
 
 // g[impl undone.readable]
-/** A number names the version of the history, or else a set-aside one. The beginning of a hash names a set-aside one. */
+/**
+ * A number names the version of the history, or else a set-aside one. The beginning of a hash names a
+ * set-aside one.
+ */
 export function namedVersion(store: GroveStore, name: number | string): Result<StoredVersion, Refusal> {
   const stored = (typeof name === 'number' ? store.payloadAt(name) : null) ?? store.setAsideAt(name);
   if (stored !== null) return { ok: true, value: stored };

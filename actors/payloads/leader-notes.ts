@@ -1,4 +1,7 @@
-/** What a node notes about leaders when it stores a payload: who made the recovery key, where it is, and whether a removed key leads. */
+/**
+ * What a node notes about leaders when it stores a payload: who made the recovery key, where it is, and
+ * whether a removed key leads.
+ */
 import type { GroveStore, NoteChanges } from '../../src/node/ports/index.ts';
 import { declareNote } from '../../src/node/ports/index.ts';
 import type { RemovedLeader } from '../../src/node/protocol/index.ts';
@@ -62,7 +65,10 @@ export function keyPlaceInHistory(store: GroveStore, current: Payload): Recovery
   return hasUsedRecoveryKey(current) ? 'out' : placeOfNewKey(...keyInHistory(store, current));
 }
 
-/** The payloads just before and after the recovery key was added. Earlier releases stored no note of that, so the history is searched. */
+/**
+ * The payloads just before and after the recovery key was added. Earlier releases stored no note of that, so
+ * the history is searched.
+ */
 function keyInHistory(store: GroveStore, current: Payload): readonly [Payload | null, Payload] {
   let oldest = current;
   for (const { signed } of storedVersions(store)) {

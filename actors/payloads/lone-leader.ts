@@ -1,10 +1,13 @@
 /**
- * Detects that the members may have newer versions than this leader, or another leader. Its `ok` would then be a wrong result.
+ * Detects that the members may have newer versions than this leader, or another leader. Its `ok` would then
+ * be a wrong result.
  *
- * A restored or copied leader may lack versions that only the members have. Its own next versions use their numbers again, and one side's changes
- * replace the other's when they meet. A former leader that was revoked reaches nobody. Neither node has proof, so both refusals are guards.
+ * A restored or copied leader may lack versions that only the members have. Its own next versions use their
+ * numbers again, and one side's changes replace the other's when they meet. A former leader that was revoked
+ * reaches nobody. Neither node has proof, so both refusals are guards.
  *
- * The facts are read when a change is drafted, not when it is asked for: a change may wait 30 s, and members speak in that time.
+ * The facts are read when a change is drafted, not when it is asked for: a change may wait 30 s, and members
+ * speak in that time.
  */
 import { isAhead } from '../../machines/index.ts';
 import type { GroveStore, NoteChanges } from '../../src/node/ports/index.ts';
@@ -21,14 +24,20 @@ import { rollCallNote } from './roll-call.ts';
 /** This leader's database is a copy with this version, and no member has greeted it since. */
 export const copiedSeqNote = declareNote<number | null>('copiedSeq', null);
 
-/** The database is a copy with this version. `isOutdated`: the original has gone on, so it is no move, and keys and tokens have to be suspended. */
+/**
+ * The database is a copy with this version. `isOutdated`: the original has gone on, so it is no move, and
+ * keys and tokens have to be suspended.
+ */
 export const copyNote = declareNote<{ readonly seq: number; readonly isOutdated?: true } | null>(
   'copy',
   null,
 );
 
 // g[impl leader.copied]
-/** The notes for a verified payload that came from a peer. A healed node also gets its own versions back, and has lost no revocation. */
+/**
+ * The notes for a verified payload that came from a peer. A healed node also gets its own versions back, and
+ * has lost no revocation.
+ */
 export function outdatedCopyNotes(
   { store, signer }: Pick<GrovePorts, 'store' | 'signer'>,
   payload: Payload,
@@ -40,8 +49,8 @@ export function outdatedCopyNotes(
 
 // g[impl leader.restored-alone] g[impl leader.copied]
 /**
- * Why the guard `holding` applies: the leader's version `seq` is still that of its backup or copy, which lists other members, and nothing
- * has ended the guard since. Null: it does not apply.
+ * Why the guard `holding` applies: the leader's version `seq` is still that of its backup or copy, which
+ * lists other members, and nothing has ended the guard since. Null: it does not apply.
  */
 export function aloneAfter(
   store: GroveStore,
@@ -57,7 +66,10 @@ export function aloneAfter(
   return copiedSeq === seq ? 'copy' : null;
 }
 
-/** Ends the guard `holding` for good. A published version needs no such note, because it has a higher number than the backup. */
+/**
+ * Ends the guard `holding` for good. A published version needs no such note, because it has a higher number
+ * than the backup.
+ */
 export function endHolding(store: GroveStore): void {
   const rollCall = store.note(rollCallNote);
   const copiedSeq = store.note(copiedSeqNote);
@@ -65,7 +77,10 @@ export function endHolding(store: GroveStore): void {
   if (copiedSeq != null) store.keepNotes(copiedSeqNote.of(null));
 }
 
-/** Returns the function that hears each greeting. The first greeting by any member ends the guard `holding`, also across restarts. */
+/**
+ * Returns the function that hears each greeting. The first greeting by any member ends the guard `holding`,
+ * also across restarts.
+ */
 export function greetingRecorder({ ports: { store }, log }: Needs<'log', 'store'>) {
   let isDone = false;
   return (fingerprint: string): void => {
@@ -80,7 +95,10 @@ export function greetingRecorder({ ports: { store }, log }: Needs<'log', 'store'
 }
 
 // g[impl removal.told-alone]
-/** Members greet a removed node too, and keep its link for a moment. Their version is then newer, so they do not count as followers. */
+/**
+ * Members greet a removed node too, and keep its link for a moment. Their version is then newer, so they do
+ * not count as followers.
+ */
 export function isFollowed(notices: Readonly<Notices>): boolean {
   return greetedMembers(notices).some(({ ahead }) => !isAhead(notices.supervisor, ahead));
 }

@@ -12,8 +12,9 @@ import type { GrovePorts } from '../grove-ports.ts';
 
 // g[impl levels.removal]
 /**
- * The rows to store with a payload, and the names of those that change. A node that the payload removes keeps its rows: the
- * payload has dropped its own values and its groups, and the grove's values were never meant for it.
+ * The rows to store with a payload, and the names of those that change. A node that the payload removes keeps
+ * its rows: the payload has dropped its own values and its groups, and the grove's values were never meant
+ * for it.
  */
 export function nextRows(
   { store, signer: { fingerprint } }: Pick<GrovePorts, 'store' | 'signer'>,
@@ -55,8 +56,8 @@ function labelIn(payload: Payload | null, fingerprint: string): string | undefin
 
 // g[impl levels.after-upgrade]
 /**
- * Called at the start. A stored database may have the grove's values whatever level the member has, and the store's own repair
- * does not know which member this node is.
+ * Called at the start. A stored database may have the grove's values whatever level the member has, and the
+ * store's own repair does not know which member this node is.
  */
 export function restoreOwnRows(
   { store, signer }: Pick<GrovePorts, 'store' | 'signer'>,

@@ -1,6 +1,6 @@
 /**
- * Verified payloads in memory, by hash. Machines name a payload by its hash, and actors take its bytes from here.
- * Each payload is encoded as a line once for all links.
+ * Verified payloads in memory, by hash. Machines name a payload by its hash, and actors take its bytes from
+ * here. Each payload is encoded as a line once for all links.
  */
 import type { GroveStore, KeptPayload, Signer } from '../../src/node/ports/index.ts';
 import {
@@ -76,8 +76,8 @@ export function createPayloadCache(
   }
 
   /**
-   * Stores the patch from the previous payload to this one, if it is shorter than the payload. `received`: the patch
-   * line that a peer sent.
+   * Stores the patch from the previous payload to this one, if it is shorter than the payload. `received`:
+   * the patch line that a peer sent.
    */
   function patch(payload: CachedPayload, previous: VersionId, received?: PatchLine): PatchLine | null {
     const base = entries.get(previous.hash);
@@ -88,7 +88,10 @@ export function createPayloadCache(
   }
 
   // g[impl gossip.patch]
-  /** The line that makes `payload` of the payload `version`. Null when the history lacks that, or when the whole line is shorter. */
+  /**
+   * The line that makes `payload` of the payload `version`. Null when the history lacks that, or when the
+   * whole line is shorter.
+   */
   function patchFrom(version: VersionId, payload: CachedPayload): Uint8Array | null {
     const { patch } = payload;
     if (patch?.base === version.hash) return patch.line;
@@ -107,8 +110,9 @@ export function createPayloadCache(
   }
 
   /**
-   * A patch tells the peer that this node replaced the base too and answers for it (`replacedBy`), so only the history counts: not a
-   * set-aside payload, or one that was merely verified. The base is not cached, where it would evict newer payloads.
+   * A patch tells the peer that this node replaced the base too and answers for it (`replacedBy`), so only
+   * the history counts: not a set-aside payload, or one that was merely verified. The base is not cached,
+   * where it would evict newer payloads.
    */
   function findBase({ seq, hash }: VersionId): PatchBase | null {
     const stored = store.payloadAt(seq);
@@ -155,14 +159,17 @@ export function patchBaseOf({ hash, canonical, signed }: CachedPayload): PatchBa
 }
 
 /**
- * The typed view and the line are made on first use: most payloads are forwarded as patches, and some are invalid.
+ * The typed view and the line are made on first use: most payloads are forwarded as patches, and some are
+ * invalid.
  */
 export class CachedPayload {
   readonly hash: string;
   readonly signed: KeptPayload;
   /** Canonical JSON, without the signature's domain. */
   readonly canonical: Uint8Array;
-  /** This payload as a patch of the previous one; null without a patch that is shorter than the whole line. */
+  /**
+   * This payload as a patch of the previous one; null without a patch that is shorter than the whole line.
+   */
   patch: PatchLine | null = null;
   readonly #work: PayloadWork;
   #line: Uint8Array | null = null;
@@ -197,7 +204,10 @@ export class CachedPayload {
     return this.#line;
   }
 
-  /** The `roster` line, for a node that knows neither the capacity nor this member; null when the payload has the default size. */
+  /**
+   * The `roster` line, for a node that knows neither the capacity nor this member; null when the payload has
+   * the default size.
+   */
   get roster(): Uint8Array | null {
     const { leader_key } = this.signed;
     if (this.lineBytes <= lineBytesMax || leader_key === null) return null;

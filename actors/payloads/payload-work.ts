@@ -1,6 +1,6 @@
 /**
- * The expensive work on payloads and lines, as functions that depend on their arguments only. A simulation of many
- * nodes caches the results for all of them.
+ * The expensive work on payloads and lines, as functions that depend on their arguments only. A simulation of
+ * many nodes caches the results for all of them.
  */
 import {
   diffCanonical,
@@ -27,7 +27,9 @@ export interface PayloadWork {
   readonly digestPayload: typeof digestPayload;
   readonly encodeVersionLine: typeof encodeVersionLine;
   readonly diffPayloads: typeof diffPayloads;
-  /** Finds the difference ahead of time, so that `encodePatch` with the same arguments has little left to do. */
+  /**
+   * Finds the difference ahead of time, so that `encodePatch` with the same arguments has little left to do.
+   */
   preparePatch(base: PatchBase, next: Uint8Array, bounds: PatchBounds): void;
   /** Encodes the difference between `base` and `next` as a `patch` line. */
   encodePatch(base: PatchBase, next: Uint8Array, signature: string, bounds: PatchBounds): Uint8Array;
@@ -80,7 +82,9 @@ export function workWithin(limits: PayloadLimits): PayloadWork {
   };
 }
 
-/** Hashing a key costs more than comparing a known report. The cache starts anew when strangers' keys fill it. */
+/**
+ * Hashing a key costs more than comparing a known report. The cache starts anew when strangers' keys fill it.
+ */
 function cachedAuthors(keysMax: number): PayloadWork['authorOf'] {
   const authors = new Map<string, string>();
   return (key, sha256) => {

@@ -1,6 +1,6 @@
 /**
- * Wraps keys of secrets before a change of a large grove, in short steps: a thousand members take a fifth of a second, in which
- * the node would answer nobody.
+ * Wraps keys of secrets before a change of a large grove, in short steps: a thousand members take a fifth of
+ * a second, in which the node would answer nobody.
  */
 import {
   fillKeyCache,
@@ -48,8 +48,8 @@ export function* keysForDraft(needs: KeyNeeds, base: Payload, planned: PlannedDr
 }
 
 /**
- * Like `keysForDraft`, outside the publisher. Other versions may be published between the turns, so the work ends only when the cache
- * fits the payload that `current` gives then.
+ * Like `keysForDraft`, outside the publisher. Other versions may be published between the turns, so the work
+ * ends only when the cache fits the payload that `current` gives then.
  */
 export function* keysForPreview(
   needs: KeyNeeds,
@@ -68,8 +68,9 @@ export function* keysForPreview(
 }
 
 /**
- * The publisher never pauses a takeover that overrides the members, so its keys are wrapped before it is requested. No peer can
- * prolong this work: it is done once, and its new keys are then reserved for whichever payload is in force.
+ * The publisher never pauses a takeover that overrides the members, so its keys are wrapped before it is
+ * requested. No peer can prolong this work: it is done once, and its new keys are then reserved for whichever
+ * payload is in force.
  */
 export function* keysForOverride(
   needs: KeyNeeds,
@@ -109,7 +110,8 @@ function* prepareOn(
   };
   const sealer = leaderSealer(ports, current, keyAsPlanned, proved);
   let hasSteps = false;
-  // A draft first gives the grove key in force to the members that lack it, and only then replaces an exposed one.
+  // A draft first gives the grove key in force to the members that lack it, and only then replaces an exposed
+  // one.
   for (const isRenewed of new Set([false, leavesOut]))
     for (const step of planKeys(current, change, sealer, keysPerTurn, isRenewed)) {
       yield;

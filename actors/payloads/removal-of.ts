@@ -7,8 +7,9 @@ import { previousSeqs } from './stored-history.ts';
 
 // g[impl removal.sent-nothing-else]
 /**
- * The version that removed a member, to send as proof. `seq` is the first stored payload without the member. Null if this node
- * missed the preceding version: the removal may then be older, and the payload could leak later values.
+ * The version that removed a member, to send as proof. `seq` is the first stored payload without the member.
+ * Null if this node missed the preceding version: the removal may then be older, and the payload could leak
+ * later values.
  */
 export function removalOf(
   { store }: Pick<GrovePorts, 'store'>,
@@ -23,7 +24,8 @@ export function removalOf(
     if (before === null || removal === null) return null;
     const [was, is] = [payloadView(before.signed.payload), payloadView(removal.signed.payload)];
     const lists = ({ members }: Payload) => members.some(({ fp }) => fp === fingerprint);
-    // A restored leader may have signed `seq - 1` twice, so check that the removal builds on the stored payload.
+    // A restored leader may have signed `seq - 1` twice, so check that the removal builds on the stored
+    // payload.
     const isNext = isNextVersion(was, is) && judgeDescent(was, before.version.hash, is) !== 'left-out';
     return isNext && lists(was) && !lists(is) ? removal.version : null;
   });

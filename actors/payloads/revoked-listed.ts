@@ -1,8 +1,9 @@
 /**
  * Members that were revoked in the former grove, and that a grove which was founded again lists.
  *
- * Only a node that held the revocation knows, so it keeps a note, and reports the problem `revoked-listed`. The leader then guards the next
- * secret. A secret that such a member has got since was accepted by an operator, and so ends the matter.
+ * Only a node that held the revocation knows, so it keeps a note, and reports the problem `revoked-listed`.
+ * The leader then guards the next secret. A secret that such a member has got since was accepted by an
+ * operator, and so ends the matter.
  */
 
 import { declareNote } from '../../src/node/ports/index.ts';
@@ -35,7 +36,9 @@ export function revokedListed(membersBack: MembersBack | null, payload: Payload)
 }
 
 // g[impl membership.back-guarded]
-/** A report says no more than that there is such a member, and nothing about a removal or a secret after it. */
+/**
+ * A report says no more than that there is such a member, and nothing about a removal or a secret after it.
+ */
 export function refuseWhileListed(
   { ports: { store }, reportOf }: Needs<'reportOf', 'store'>,
   before: Payload,

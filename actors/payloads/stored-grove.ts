@@ -1,4 +1,7 @@
-/** Reads the grove in the store: at the start, after a healing, and when the node returns to it after a failed change of groves. */
+/**
+ * Reads the grove in the store: at the start, after a healing, and when the node returns to it after a failed
+ * change of groves.
+ */
 import type { EventObject } from 'xstate';
 import type { GroveResume, StoreReopened } from '../../machines/events.ts';
 import type { PeerRow } from '../../src/node/ports/index.ts';

@@ -65,7 +65,10 @@ export function floorOf(store: GroveStore, payload: VerifyInput['message']['payl
 }
 
 // g[impl terms.who-may-sign]
-/** Whether the leader was granted its term. The newest chain is remembered: all payloads of a term carry the same. */
+/**
+ * Whether the leader was granted its term. The newest chain is remembered: all payloads of a term carry the
+ * same.
+ */
 function termsVerifier(verify: Parameters<typeof verifyTerms>[3]) {
   let proven = '';
   return (payload: VerifyInput['message']['payload'], pins: TermsPins): boolean => {

@@ -1,4 +1,7 @@
-/** Finds what a commit replaces: a payload that may have to be reported to the leader, or a whole grove, whose floor is kept. */
+/**
+ * Finds what a commit replaces: a payload that may have to be reported to the leader, or a whole grove, whose
+ * floor is kept.
+ */
 import type { GroveFloor, GroveStore, PayloadCommit } from '../../src/node/ports/index.ts';
 import { beginnersOf, judgeDescent, readSuccession, termChainOf } from '../../src/node/protocol/index.ts';
 import type { Member, Payload } from '../../src/node/protocol/types.ts';
@@ -20,7 +23,10 @@ export function replacedBy(
   return { seq: current.payload.seq, hash: current.hash, state };
 }
 
-/** Whether a former member is added again. Such a patch may come from that member, which would not report the replaced payload. */
+/**
+ * Whether a former member is added again. Such a patch may come from that member, which would not report the
+ * replaced payload.
+ */
 export function listsFormerMember(store: GroveStore, added: readonly Member[]): boolean {
   if (added.length === 0) return false;
   const former = new Set(store.formerMembers().map(({ fingerprint }) => fingerprint));
@@ -28,7 +34,10 @@ export function listsFormerMember(store: GroveStore, added: readonly Member[]): 
 }
 
 // g[impl membership.floor]
-/** The stored grove's floor: its highest version, kept as rollback protection after the node leaves. Null without a grove. */
+/**
+ * The stored grove's floor: its highest version, kept as rollback protection after the node leaves. Null
+ * without a grove.
+ */
 export function currentFloor(store: GroveStore): GroveFloor | null {
   const membership = store.membership();
   if (membership === null) return null;

@@ -1,11 +1,13 @@
 /**
  * Finds the last payload on which a replaced payload and the leader's history both build.
  *
- * The comparison of the two sides is only right with exactly that payload. With a later payload, the changes in force look as if the
- * replaced side had taken them back. With an earlier one, the removal of a member that joined in between is hidden. A term names the
- * payload that it went on from. Within one term the sides come from a restore, and only the dates tell.
+ * The comparison of the two sides is only right with exactly that payload. With a later payload, the changes
+ * in force look as if the replaced side had taken them back. With an earlier one, the removal of a member
+ * that joined in between is hidden. A term names the payload that it went on from. Within one term the sides
+ * come from a restore, and only the dates tell.
  *
- * What must always hold: a payload is called exact only if the history has no gap in which the sides could have parted.
+ * What must always hold: a payload is called exact only if the history has no gap in which the sides could
+ * have parted.
  */
 import type { GroveStore } from '../../src/node/ports/index.ts';
 import {
@@ -40,7 +42,8 @@ export function commonBase(store: GroveStore, sides: Sides): CommonBase {
   const later = [turnAfter(store, replaced) ?? current, current].flatMap((payload) =>
     withEarlierTerms(store, replaced, payload),
   );
-  // A former leader that takes the grove back builds on a payload of a term that it ends. Only that payload's terms tell what is shared.
+  // A former leader that takes the grove back builds on a payload of a term that it ends. Only that payload's
+  // terms tell what is shared.
   const [resumed] = later.flatMap((payload) => {
     const named = branchedFrom(replaced, payload);
     const base = named && payloadOf(store, named);
@@ -59,8 +62,9 @@ export function commonBase(store: GroveStore, sides: Sides): CommonBase {
 }
 
 /**
- * `payload` and the payloads that its terms and issues went on from, oldest first, back to the terms of `replaced`. A payload names only
- * the start of its newest issue, so each withdrawn grant hides where the issue before it began.
+ * `payload` and the payloads that its terms and issues went on from, oldest first, back to the terms of
+ * `replaced`. A payload names only the start of its newest issue, so each withdrawn grant hides where the
+ * issue before it began.
  */
 function withEarlierTerms(store: GroveStore, replaced: Payload, payload: Payload): readonly Payload[] {
   const named = branchedFrom(replaced, payload);
@@ -86,7 +90,8 @@ function baseByTerms(
   const before = lastShared(replaced, base);
   if (before !== null && before.seq <= named.seq && before.hash !== named.hash)
     return baseByTerms(store, replaced, before, later);
-  // Its leader has ended the issue there, and yet the replaced side has later payloads of that issue: that leader was restored.
+  // Its leader has ended the issue there, and yet the replaced side has later payloads of that issue: that
+  // leader was restored.
   const endsIssue = later.some(
     ({ after, leader_fp }) => after?.hash === named.hash && leader_fp === base.leader_fp,
   );

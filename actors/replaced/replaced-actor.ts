@@ -1,6 +1,6 @@
 /**
- * Carries claims about replaced payloads to the leader, and its signed verdicts back. A claim is flooded, so that no single member can hold
- * it up; a wanted payload follows the path on which the claim came first.
+ * Carries claims about replaced payloads to the leader, and its signed verdicts back. A claim is flooded, so
+ * that no single member can hold it up; a wanted payload follows the path on which the claim came first.
  */
 
 import type { AnyActorRef } from 'xstate';
@@ -125,13 +125,16 @@ class ClaimRelay {
     this.#published = event.actor === undefined ? null : { fromSeq: this.#published?.fromSeq ?? seq, hash };
   }
 
-  /** A member makes a claim for each stored replaced payload. The leader judges these payloads, and sends changed verdicts to its peers. */
+  /**
+   * A member makes a claim for each stored replaced payload. The leader judges these payloads, and sends
+   * changed verdicts to its peers.
+   */
   #readRows(membership: Membership): void {
     const { store } = this.#needs.ports;
     const rows = store.replacedPayloads();
     if (membership.role === 'leader') {
-      // The applier has just stored a successor's payload, and the membership follows in a moment. Compared with itself, the
-      // replaced payload would have lost nothing, and its row would be closed.
+      // The applier has just stored a successor's payload, and the membership follows in a moment. Compared
+      // with itself, the replaced payload would have lost nothing, and its row would be closed.
       if (rows.some((row) => row.hash === membership.version.hash && isToTell(row))) return;
       if (rows.length > 0) reviewRows(this.#needs, this.#payload(membership), this.#published);
       for (const claim of this.#claims.values()) this.#followRow(membership, claim);
@@ -144,7 +147,8 @@ class ClaimRelay {
       const claim = this.#claims.get(key) ?? this.#open(ours);
       if (claim.dueMs !== null) continue;
       claim.dueMs = this.#nowMs + firstWaitMs;
-      // Do not ask a sender that the replaced payload had removed: it could hide its removal with a false `held`.
+      // Do not ask a sender that the replaced payload had removed: it could hide its removal with a false
+      // `held`.
       if (!ours.left_out && this.#sender !== null && lists(store, ours, this.#sender))
         claim.sender = { fingerprint: this.#sender, isAsked: false };
       this.#wakeIn(firstWaitMs);
@@ -169,7 +173,10 @@ class ClaimRelay {
     }
   }
 
-  /** Resends claims on a new link: it may be the route to the leader, and a restored leader has forgotten its verdicts. */
+  /**
+   * Resends claims on a new link: it may be the route to the leader, and a restored leader has forgotten its
+   * verdicts.
+   */
   #welcome(membership: Membership, fingerprint: string): void {
     if (membership.role === 'leader') return;
     for (const claim of this.#claims.values()) {
@@ -189,7 +196,8 @@ class ClaimRelay {
     }
     const claim = this.#claims.get(keyOf(message));
     if (message.step === 'asked') {
-      // By answering `held`, this node takes over reporting the payload, which it has replaced too or will replace.
+      // By answering `held`, this node takes over reporting the payload, which it has replaced too or will
+      // replace.
       const hasHeld = this.#needs.ports.store.payloadAt(message.seq)?.version.hash === message.hash;
       const isLeftOut = this.#claims.has(keyOf({ ...message, left_out: true }));
       if (hasHeld && !isLeftOut) this.#send(membership, [peer], wordOf(message, 'held'));
@@ -296,7 +304,9 @@ class ClaimRelay {
     if (claim.dueMs !== null) claim.dueMs = this.#nowMs + claim.retryMs;
   }
 
-  /** Drops expired claims of other members, and returns whether the limits allow another claim from this peer. */
+  /**
+   * Drops expired claims of other members, and returns whether the limits allow another claim from this peer.
+   */
   #hasRoomFor(peer: string): boolean {
     let ofPeer = 0;
     for (const [key, { dueMs, roundAtMs, verdict, tellers }] of this.#claims) {
@@ -365,7 +375,10 @@ function claimOf({ seq, hash, state }: ReplacedRow): ReplacedClaim {
   return { seq, hash, left_out: state !== 'doubted' };
 }
 
-/** A verdict applies to exactly these three values, so that the verdict on a false claim cannot settle a true claim. */
+/**
+ * A verdict applies to exactly these three values, so that the verdict on a false claim cannot settle a true
+ * claim.
+ */
 function keyOf({ seq, hash, left_out }: ReplacedClaim): string {
   return `${seq} ${hash} ${left_out}`;
 }

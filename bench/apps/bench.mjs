@@ -1,6 +1,6 @@
 /**
- * What apps cost: how long it takes from setting a param on the leader until the command of an app starts on a member,
- * and what a payload costs a node that has two hundred apps with a thousand mappings.
+ * What apps cost: how long it takes from setting a param on the leader until the command of an app starts on
+ * a member, and what a payload costs a node that has two hundred apps with a thousand mappings.
  */
 
 import { benchLossyApps } from '../convergence/bench.mjs';

@@ -1,6 +1,7 @@
 /**
- * `node bench/apps/idle-writes.mjs [CHECKOUT …]`: what an idle member with five checked apps writes to its disk, for this build and for
- * other built checkouts beside it. Takes twelve minutes. Linux, and the folder for temporary files must be on a disk.
+ * `node bench/apps/idle-writes.mjs [CHECKOUT …]`: what an idle member with five checked apps writes to its
+ * disk, for this build and for other built checkouts beside it. Takes twelve minutes. Linux, and the folder
+ * for temporary files must be on a disk.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** What apps cost a node at rest: two nodes side by side, one with apps whose files and mappings are all as declared. Linux. */
+/**
+ * What apps cost a node at rest: two nodes side by side, one with apps whose files and mappings are all as
+ * declared. Linux.
+ */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -51,7 +54,9 @@ function definitionOf(number, params, directory) {
   });
 }
 
-/** The processor time of all threads in nanoseconds, and the number of times the main thread went to sleep. */
+/**
+ * The processor time of all threads in nanoseconds, and the number of times the main thread went to sleep.
+ */
 function costOf(pid) {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8');
   return {

@@ -1,4 +1,7 @@
-/** Measures the time from setting a param on the leader until the command of an app on a member starts, with real nodes. */
+/**
+ * Measures the time from setting a param on the leader until the command of an app on a member starts, with
+ * real nodes.
+ */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,6 +1,7 @@
 /**
- * Convergence: the time from a publish until the last node of a group holds the document, for grove, its release, gossipsub and iroh in turn,
- * over loopback and over lossy links; and the time a restarted member of grove needs to hold the current document.
+ * Convergence: the time from a publish until the last node of a group holds the document, for grove, its
+ * release, gossipsub and iroh in turn, over loopback and over lossy links; and the time a restarted member of
+ * grove needs to hold the current document.
  */
 import { createRequire } from 'node:module';
 import { publish, restartLast, startCluster, stopCluster } from '../group/cluster.mjs';
@@ -44,7 +45,10 @@ export async function benchConvergence(settings, log, parts = []) {
   };
 }
 
-/** Only builds of grove, in enough rounds to tell a difference of a few percent from the drift between processes. */
+/**
+ * Only builds of grove, in enough rounds to tell a difference of a few percent from the drift between
+ * processes.
+ */
 async function benchBuilds(settings, log) {
   const results = await measureGroups({ ...settings, systems: builds }, null, log);
   const roundsOf = (build, size) =>

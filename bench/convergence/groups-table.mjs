@@ -1,4 +1,7 @@
-/** The table of a comparison of groups: a row for each system, a column for each size, and grove's ratios to the others. */
+/**
+ * The table of a comparison of groups: a row for each system, a column for each size, and grove's ratios to
+ * the others.
+ */
 import { figure, table, verdict } from '../lib/report.mjs';
 import { median, quantile } from '../lib/statistics.mjs';
 

@@ -1,4 +1,7 @@
-/** Real nodes behind NATs of their own. Each part measures in namespaces that end with it; this file prints the rows. */
+/**
+ * Real nodes behind NATs of their own. Each part measures in namespaces that end with it; this file prints
+ * the rows.
+ */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { loadavg } from 'node:os';

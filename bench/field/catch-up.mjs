@@ -1,4 +1,7 @@
-/** In a grove of eight, a member is off during many changes, and comes back over a slow line: one on QUIC, and one on TCP. */
+/**
+ * In a grove of eight, a member is off during many changes, and comes back over a slow line: one on QUIC, and
+ * one on TCP.
+ */
 import { sleep, until } from '../lib/time.mjs';
 import { mixedCarriers, paramCharacters, setUpMesh, waitMsMax } from './groves.mjs';
 

@@ -1,6 +1,6 @@
 /**
- * Machines in network namespaces, public or behind a NAT of their own. The namespace of this process is the router between
- * them, and has no way out.
+ * Machines in network namespaces, public or behind a NAT of their own. The namespace of this process is the
+ * router between them, and has no way out.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -32,7 +32,10 @@ const entering = (name) => ['nsenter', `--net=/run/netns/${name}`];
 const rules = (text) => `nft -f - <<'END'${text}\nEND`;
 const setting = (name, value) => `echo ${value} > /proc/sys/net/${name}`;
 
-/** Resolves with `machine(options)`. Packets of a machine that `isFar` take `delayMs` through the router, over a `line` to each address if one is given. */
+/**
+ * Resolves with `machine(options)`. Packets of a machine that `isFar` take `delayMs` through the router, over
+ * a `line` to each address if one is given.
+ */
 export async function openInternet(delayMs, line = null) {
   shell([
     'mount -t tmpfs own /run',

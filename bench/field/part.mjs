@@ -1,6 +1,6 @@
 /**
- * `part.mjs NAME SETTINGS`, as the first process of its own namespaces: measures one part of the field bench, and prints its figures
- * as JSON. Its nodes and namespaces end with this process.
+ * `part.mjs NAME SETTINGS`, as the first process of its own namespaces: measures one part of the field bench,
+ * and prints its figures as JSON. Its nodes and namespaces end with this process.
  */
 import { measureCatchUp } from './catch-up.mjs';
 import { measureHubMemory } from './hub-memory.mjs';

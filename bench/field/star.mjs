@@ -1,4 +1,7 @@
-/** The star of the manual: one hub, and every other node behind a NAT of its own. Further sites run the last release. */
+/**
+ * The star of the manual: one hub, and every other node behind a NAT of its own. Further sites run the last
+ * release.
+ */
 import { readFileSync } from 'node:fs';
 import { mean, median } from '../lib/statistics.mjs';
 import { sleep, until } from '../lib/time.mjs';
@@ -51,7 +54,10 @@ function siteOf(machine, index) {
   });
 }
 
-/** Runs the manual's lines `MACHINE$ COMMAND` as they stand, with what earlier commands printed in place of the capitals. */
+/**
+ * Runs the manual's lines `MACHINE$ COMMAND` as they stand, with what earlier commands printed in place of
+ * the capitals.
+ */
 async function followManual(machines) {
   const [, block] = /```\n(hub\$ [^`]*)```/.exec(readFileSync(manual, 'utf8'));
   let printed = '';

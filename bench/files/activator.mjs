@@ -7,7 +7,10 @@ import { helperThreadFlag } from '../../src/support/heap/index.ts';
 import { fileOf } from '../lib/builds.mjs';
 import { newFolder } from './kiosk.mjs';
 
-/** Like systemd, it keeps the socket and starts the helper again for the next connection. `systemd-socket-activate` does so only once. */
+/**
+ * Like systemd, it keeps the socket and starts the helper again for the next connection.
+ * `systemd-socket-activate` does so only once.
+ */
 const activation = `
 import os, select, socket, subprocess, sys
 server = socket.socket(socket.AF_UNIX)

@@ -1,4 +1,7 @@
-/** Files that a signed app carries. Each part measures in namespaces that end with it; this file prints the rows. */
+/**
+ * Files that a signed app carries. Each part measures in namespaces that end with it; this file prints the
+ * rows.
+ */
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { lackOfNamespaces, runPart } from '../field/bench.mjs';
@@ -21,7 +24,10 @@ const total = (costs, field) => Object.values(costs).reduce((sum, cost) => sum +
 const processorSeconds = (costs) => total(costs, 'processorMs') / 1_000;
 const writtenMegabytes = (costs) => total(costs, 'writtenBytes') / 1e6;
 
-/** Takes the largest ratio to rsync for each release. A second release without one has no target for its upload either. */
+/**
+ * Takes the largest ratio to rsync for each release. A second release without one has no target for its
+ * upload either.
+ */
 const besideRsync =
   (...targets) =>
   (releases) =>

@@ -1,4 +1,7 @@
-/** What a release or a changed value costs a site's line. `machine(options)` makes one more machine, and `releases` are two folders. */
+/**
+ * What a release or a changed value costs a site's line. `machine(options)` makes one more machine, and
+ * `releases` are two folders.
+ */
 import { execFileSync } from 'node:child_process';
 import { cpSync, lstatSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -49,7 +52,10 @@ async function startLaptop(machine, leader) {
   return laptop;
 }
 
-/** Publishes the kiosk's source, or this folder in its place. The cost lasts until the leader knows that the sites run it. */
+/**
+ * Publishes the kiosk's source, or this folder in its place. The cost lasts until the leader knows that the
+ * sites run it.
+ */
 async function release({ kiosk, leader, sites, laptop = leader }, folder) {
   if (folder !== undefined) {
     rmSync(kiosk.source, { recursive: true });
@@ -102,7 +108,10 @@ export async function measureHubTurns(machine, { releases, sites }) {
   return figures;
 }
 
-/** By build, behind a hub: each node's longest block in a first release, and the site's bytes for both releases. */
+/**
+ * By build, behind a hub: each node's longest block in a first release, and the site's bytes for both
+ * releases.
+ */
 export async function measureBatches(machine, { releases }) {
   const figures = {};
   for (const build of builds) {
@@ -119,7 +128,10 @@ export async function measureBatches(machine, { releases }) {
   return figures;
 }
 
-/** Both write a value into a file, run a check, and report. Ansible finds the connections of its first run open, as Grove has its links. */
+/**
+ * Both write a value into a file, run a check, and report. Ansible finds the connections of its first run
+ * open, as Grove has its links.
+ */
 export async function measureValue(machine, { sites: length }) {
   const far = () => machine({ isFar: true });
   const [ours, theirs] = [Array.from({ length }, far), Array.from({ length }, far)];

@@ -1,4 +1,7 @@
-/** An SQL dump from a site and back to it, with `seedling-ctl run` over each carrier and with `ssh -C`. All transfers run at the same time, on separate lines. */
+/**
+ * An SQL dump from a site and back to it, with `seedling-ctl run` over each carrier and with `ssh -C`. All
+ * transfers run at the same time, on separate lines.
+ */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -16,7 +19,10 @@ const words =
     ' ',
   );
 
-/** For each direction and subject: the seconds of the whole command, and the site's IP bytes. Each is the median of `lines` transfers. */
+/**
+ * For each direction and subject: the seconds of the whole command, and the site's IP bytes. Each is the
+ * median of `lines` transfers.
+ */
 export async function measureDump(machine, { bytes, lines }) {
   const dump = join(newFolder(), 'records.sql');
   writeFileSync(dump, dumpOf(bytes));

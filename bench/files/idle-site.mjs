@@ -1,4 +1,7 @@
-/** The memory and processor time of a site with its root helper. Both builds run at the same time, and take turns at changes. */
+/**
+ * The memory and processor time of a site with its root helper. Both builds run at the same time, and take
+ * turns at changes.
+ */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -25,8 +28,8 @@ const waiting = ['--wait', '--timeout', `${limitMs / 1_000}s`];
 const users = ['daemon', 'bin', 'sys', 'games', 'man'];
 
 /**
- * For each build: the node, its helper and their children, with four apps that are checked each minute. A site collects its heaps
- * within `calmMs` after its last work.
+ * For each build: the node, its helper and their children, with four apps that are checked each minute. A
+ * site collects its heaps within `calmMs` after its last work.
  */
 export async function measureIdleSite(machine, { files, calmMs, idleMs, changes, deploys }) {
   const sites = await Promise.all(builds.map((build) => Site.open(machine, build)));
@@ -36,7 +39,8 @@ export async function measureIdleSite(machine, { files, calmMs, idleMs, changes,
   const release = await together((site) => site.sample(site.releaseRootApps(files)));
   await calm();
   const released = await atRest();
-  // After a start of the node the checks fall together. Otherwise their times depend on how long each release took.
+  // After a start of the node the checks fall together. Otherwise their times depend on how long each release
+  // took.
   await together((site) => site.restart());
   await calm();
   const idle = await together((site) => site.idle(idleMs));
@@ -197,7 +201,10 @@ function sampleOf(pid) {
   return { pid, residentMiB: mebibytes('VmRSS'), anonymousMiB: mebibytes('RssAnon'), ms: processorMsOf(pid) };
 }
 
-/** The processor time around the samples in which a process gave memory back. In the release, only V8's own collections do that. */
+/**
+ * The processor time around the samples in which a process gave memory back. In the release, only V8's own
+ * collections do that.
+ */
 function collectionMsOf(samples) {
   const byProcess = Map.groupBy(samples.flat(), ({ pid }) => pid);
   return sum(

@@ -1,4 +1,7 @@
-/** The programs that Grove is compared with. Each brings one file from the near machine to the far one, and resolves with the milliseconds. */
+/**
+ * The programs that Grove is compared with. Each brings one file from the near machine to the far one, and
+ * resolves with the milliseconds.
+ */
 import { execFile, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -37,7 +37,10 @@ export async function startServers(machines) {
   return { home, settings, homes: await Promise.all(machines.map(serve)) };
 }
 
-/** Resolves with a function that copies a folder. With checksums, a file that was only built anew costs no more than its entry in the list. */
+/**
+ * Resolves with a function that copies a folder. With checksums, a file that was only built anew costs no
+ * more than its entry in the list.
+ */
 export async function startRsync(near, far) {
   const { home, settings, homes } = await startServers([far]);
   return async (folder) => {

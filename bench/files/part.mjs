@@ -1,4 +1,7 @@
-/** `part.mjs NAME SETTINGS`, as the first process of its own namespaces: prints the figures of one part as JSON. All its programs end with it. */
+/**
+ * `part.mjs NAME SETTINGS`, as the first process of its own namespaces: prints the figures of one part as
+ * JSON. All its programs end with it.
+ */
 import { openInternet } from '../field/internet.mjs';
 import { measureBatches, measureHubTurns, measureReleases, measureValue } from './differences.mjs';
 import { measureDump } from './dump.mjs';

@@ -1,4 +1,7 @@
-/** Two consecutive releases of real software, built while the benchmark still has a network, and cached for later runs. */
+/**
+ * Two consecutive releases of real software, built while the benchmark still has a network, and cached for
+ * later runs.
+ */
 import { execFileSync } from 'node:child_process';
 import {
   cpSync,
@@ -97,8 +100,8 @@ export function releasesOf(kind) {
 }
 
 /**
- * Builds Grove's package from this checkout, so the result is not cached. All files after Node get new times, so
- * their compressed bytes differ as in a new release.
+ * Builds Grove's package from this checkout, so the result is not cached. All files after Node get new times,
+ * so their compressed bytes differ as in a new release.
  */
 function ownPackage(revision) {
   const out = newFolder();

@@ -38,7 +38,9 @@ export async function startCluster(system, size, settings) {
   }
 }
 
-/** Milliseconds from the publish call until the last other node held the document, or null when one never did. */
+/**
+ * Milliseconds from the publish call until the last other node held the document, or null when one never did.
+ */
 export async function publish(cluster, marker) {
   const everywhere = Promise.all(cluster.workers.map((worker) => worker.applied(marker)));
   everywhere.catch(() => {});
@@ -84,8 +86,8 @@ export async function stopCluster(cluster) {
 }
 
 /**
- * Distributes the nodes over processes. Node 0 is in the first process; with `lastAlone`, the last node has the last
- * process for itself.
+ * Distributes the nodes over processes. Node 0 is in the first process; with `lastAlone`, the last node has
+ * the last process for itself.
  */
 function spread(size, { processesMax, lastAlone = false }) {
   const shared = lastAlone ? size - 1 : size;
@@ -111,7 +113,9 @@ function startWorker({ system, settings, directory }, indexes, ticket) {
   return {
     child,
     indexes,
-    /** Resolves with the moments at which this process's nodes, the publisher apart, held document `marker`. */
+    /**
+     * Resolves with the moments at which this process's nodes, the publisher apart, held document `marker`.
+     */
     applied(marker) {
       if (indexes.every((index) => index === 0)) return Promise.resolve([]);
       const times = arrived.get(marker);

@@ -1,7 +1,8 @@
 /**
- * A process with several nodes of one group. Its argument is JSON: the system, the settings, and its nodes `{index,
- * directory, ticket?}`. It starts the nodes at once, so that a start can be timed from the fork. A node with a
- * ticket rejoins the group by itself. The process reports each document when all its nodes have it.
+ * A process with several nodes of one group. Its argument is JSON: the system, the settings, and its nodes
+ * `{index, directory, ticket?}`. It starts the nodes at once, so that a start can be timed from the fork. A
+ * node with a ticket rejoins the group by itself. The process reports each document when all its nodes have
+ * it.
  */
 import { serve } from '../lib/child.mjs';
 import { idleCost } from '../lib/process-cost.mjs';

@@ -1,7 +1,7 @@
 /**
- * Measures the cost of the inspector: the processor time of a publish and of an idle node with `--inspect` and without, and the delay
- * of a publish with and without open pages. Uses real `seedlingd` processes; both sides of a comparison run at the same time and
- * take turns.
+ * Measures the cost of the inspector: the processor time of a publish and of an idle node with `--inspect`
+ * and without, and the delay of a publish with and without open pages. Uses real `seedlingd` processes; both
+ * sides of a comparison run at the same time and take turns.
  */
 import { readFileSync } from 'node:fs';
 import { figure, table, verdict } from '../lib/report.mjs';
@@ -53,7 +53,9 @@ async function idleSides(settings, log) {
   return samples;
 }
 
-/** CPU of the main thread: the others belong to the engine, whose housekeeping hides so small a difference. */
+/**
+ * CPU of the main thread: the others belong to the engine, whose housekeeping hides so small a difference.
+ */
 function costOf(pid) {
   const [ranNs] = readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ');
   const status = readFileSync(`/proc/${pid}/status`, 'utf8');
@@ -63,7 +65,9 @@ function costOf(pid) {
   };
 }
 
-/** Milliseconds from an operator's request to a member's event that it is applied, with no page and with some. */
+/**
+ * Milliseconds from an operator's request to a member's event that it is applied, with no page and with some.
+ */
 async function publishSides(settings, pages, log) {
   log(`inspector: ${settings.publishes} publishes beside ${pages} open page(s)`);
   const argv = ['--inspect', '127.0.0.1:0'];

@@ -1,4 +1,7 @@
-/** The page of a leader with many members, in a real Chromium behind a slow line: its first verdict, and what it costs while idle. */
+/**
+ * The page of a leader with many members, in a real Chromium behind a slow line: its first verdict, and what
+ * it costs while idle.
+ */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Reads feeds as open pages would: everything is subscribed to, three contexts are watched, and every frame is parsed. */
+/**
+ * Reads feeds as open pages would: everything is subscribed to, three contexts are watched, and every frame
+ * is parsed.
+ */
 import WebSocket from 'ws';
 import { serve } from '../lib/child.mjs';
 

@@ -1,4 +1,7 @@
-/** The processor time of a publish in a grove whose nodes have `--inspect` and no page, beside one whose nodes have not. */
+/**
+ * The processor time of a publish in a grove whose nodes have `--inspect` and no page, beside one whose nodes
+ * have not.
+ */
 import { builds } from '../lib/builds.mjs';
 import { processorNs } from '../lib/process-cost.mjs';
 import { figure, table, verdict } from '../lib/report.mjs';
@@ -9,7 +12,9 @@ const size = 3;
 const sides = { plain: [], inspected: ['--inspect', '127.0.0.1:0'] };
 const ratioMax = 1.25;
 
-/** By build and side: milliseconds of a node for one publish. All groves run at the same time and take turns. */
+/**
+ * By build and side: milliseconds of a node for one publish. All groves run at the same time and take turns.
+ */
 export async function measureProcessor({ warmUps, publishes, publishGapMs }, log) {
   log(`inspector: processor time of ${publishes} publishes`);
   const groves = [];

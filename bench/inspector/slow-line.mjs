@@ -1,9 +1,15 @@
-/** A line between a browser and a page on loopback: a TCP relay with one rate and one delay for all its connections. */
+/**
+ * A line between a browser and a page on loopback: a TCP relay with one rate and one delay for all its
+ * connections.
+ */
 import { connect, createServer } from 'node:net';
 
 const packetBytes = 1_400;
 
-/** Resolves with the page's address through the line. `bytes()` counts both directions, without TCP's own headers. */
+/**
+ * Resolves with the page's address through the line. `bytes()` counts both directions, without TCP's own
+ * headers.
+ */
 export async function openSlowLine(address, { kbits, roundTripMs }) {
   const url = new URL(address);
   const sockets = new Set();

@@ -18,7 +18,10 @@ export class Child {
   #gone;
   #handler = () => {};
 
-  /** Starts `module` (a file URL). Options: `args`, `execArgv`, `env`, and `enter`, a command that runs Node elsewhere. */
+  /**
+   * Starts `module` (a file URL). Options: `args`, `execArgv`, `env`, and `enter`, a command that runs Node
+   * elsewhere.
+   */
   constructor(module, { args = [], execArgv = [], env = {}, enter = [] } = {}) {
     const [execPath, ...before] = [...enter, process.execPath];
     this.#process = fork(module, args, {

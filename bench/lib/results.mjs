@@ -9,9 +9,10 @@ import { summarise } from './statistics.mjs';
 const root = join(import.meta.dirname, '../..');
 
 /**
- * @typedef {Record<'revision' | 'date' | 'cpu' | 'os' | 'node', string> & Record<'cores' | 'loadBefore' | 'memoryGiB', number> &
- *   { temporaryFiles: { fileSystem: string, flushMs: number } }} Machine
- * @typedef {{ name: string, machine: Machine, title: string, tables: string[], notes: string[], data: unknown }} Section
+ * @typedef {Record<'revision' | 'date' | 'cpu' | 'os' | 'node', string> & Record<'cores' | 'loadBefore' |
+ *   'memoryGiB', number> & { temporaryFiles: { fileSystem: string, flushMs: number } }} Machine
+ * @typedef {{ name: string, machine: Machine, title: string, tables: string[], notes: string[], data: unknown
+ *   }} Section
  */
 
 /**
@@ -28,8 +29,9 @@ export function writeResults(path, sections) {
 }
 
 /**
- * Replaces the sections of the same bench and of its parts, and keeps all others. A bench that failed or was left out has no data, and replaces nothing.
- * The record is committed, so it has only the spread of each series. The samples stay in the run's own results.
+ * Replaces the sections of the same bench and of its parts, and keeps all others. A bench that failed or was
+ * left out has no data, and replaces nothing. The record is committed, so it has only the spread of each
+ * series. The samples stay in the run's own results.
  *
  * @param {string} path
  * @param {Section} section
@@ -50,7 +52,8 @@ export function recordResult(path, section) {
 const samplesMin = 3;
 
 /**
- * Replaces each series of samples by its spread. A sample is null if its event never came, and is counted as `missing`.
+ * Replaces each series of samples by its spread. A sample is null if its event never came, and is counted as
+ * `missing`.
  *
  * @param {unknown} data
  * @returns {unknown}

@@ -1,4 +1,6 @@
-/** The few statistics the benches report. Every function takes plain numbers and leaves its input unsorted. */
+/**
+ * The few statistics the benches report. Every function takes plain numbers and leaves its input unsorted.
+ */
 
 /**
  * The value below which the share `q` (0 … 1) of the samples lies, by nearest rank: always a measured value.

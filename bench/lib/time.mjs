@@ -1,6 +1,6 @@
 /**
- * Time as the benches use it. `process.hrtime` reads CLOCK_MONOTONIC, which all processes of one machine share,
- * so that a moment taken in one child may be compared with a moment taken in another.
+ * Time as the benches use it. `process.hrtime` reads CLOCK_MONOTONIC, which all processes of one machine
+ * share, so that a moment taken in one child may be compared with a moment taken in another.
  */
 
 export const nowNs = () => process.hrtime.bigint();

@@ -1,6 +1,6 @@
 /**
- * Lines: a hub and a site at the ends of a slow line that loses packets. Each system has a line of its own, and all run at the same
- * time, because they mostly wait.
+ * Lines: a hub and a site at the ends of a slow line that loses packets. Each system has a line of its own,
+ * and all run at the same time, because they mostly wait.
  */
 import { nodeOptionsOf } from '../group/node-under-test.mjs';
 import { builds, released } from '../lib/builds.mjs';
@@ -20,7 +20,10 @@ const clearLine = { kbits: 10_000, delayMs: 20, lossPercent: 0, queueMs: 1_000 }
 const catchUpKilobytesMax = 10;
 const callLimitMs = 60 * 60_000;
 
-/** Takes the settings of the group and of this bench, and the names of the parts if not all. Returns a section of the report. */
+/**
+ * Takes the settings of the group and of this bench, and the names of the parts if not all. Returns a section
+ * of the report.
+ */
 export async function benchLines(settings, log, names) {
   const title = 'Bad lines';
   const reason = whyNoNamespace();

@@ -1,6 +1,6 @@
 /**
- * A process with a hub and a site of one system, at the two ends of a line. Its argument is JSON: the system and the settings. Times are
- * in milliseconds, and null for what took longer than `arrivalLimitMs`.
+ * A process with a hub and a site of one system, at the two ends of a line. Its argument is JSON: the system
+ * and the settings. Times are in milliseconds, and null for what took longer than `arrivalLimitMs`.
  */
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,10 @@ let pair = null;
 
 serve({ joinAnew, watch, missChanges, comeBack }, stopPair);
 
-/** Starts a new pair. Returns the time from the site's first dial until the hub would send it a document. A failed join is tried again. */
+/**
+ * Starts a new pair. Returns the time from the site's first dial until the hub would send it a document. A
+ * failed join is tried again.
+ */
 async function joinAnew() {
   await stopPair();
   const directory = mkdtempSync(join(tmpdir(), 'pair-'));

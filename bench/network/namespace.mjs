@@ -23,10 +23,10 @@ export function whyNoNamespace() {
 }
 
 /**
- * Opens a namespace with nothing but loopback or, with a `link`, with an address whose every packet takes `delayMs` and is
- * lost with a chance of `lossPercent`. A link with `kbits` and `queueMs` is a line, whose other end is `farAddress`. Resolves with the
- * `address` for nodes to listen on, the command `enter` that runs another one inside, `sentBytes()` in all directions,
- * on a line `bytesToFarEnd()`, and `close()`.
+ * Opens a namespace with nothing but loopback or, with a `link`, with an address whose every packet takes
+ * `delayMs` and is lost with a chance of `lossPercent`. A link with `kbits` and `queueMs` is a line, whose
+ * other end is `farAddress`. Resolves with the `address` for nodes to listen on, the command `enter` that
+ * runs another one inside, `sentBytes()` in all directions, on a line `bytesToFarEnd()`, and `close()`.
  */
 export async function openNamespace(link = null) {
   const inside = link === null ? ['sh', '-c', 'echo ready && exec cat'] : linkCommand(link);

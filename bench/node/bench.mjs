@@ -1,6 +1,7 @@
 /**
- * The cost of a node: the time a leader takes to make a publish durable, beside one flushed commit and one signature; and the
- * processor time, wake-ups and memory of idle nodes in a small group, with one process for each node.
+ * The cost of a node: the time a leader takes to make a publish durable, beside one flushed commit and one
+ * signature; and the processor time, wake-ups and memory of idle nodes in a small group, with one process for
+ * each node.
  */
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -52,8 +53,8 @@ export async function benchNode(settings, log) {
 }
 
 /**
- * In turn: milliseconds from the publish call of the leader until it returns, the payload signed and flushed to disk; and
- * milliseconds for one signature and one flushed commit alone.
+ * In turn: milliseconds from the publish call of the leader until it returns, the payload signed and flushed
+ * to disk; and milliseconds for one signature and one flushed commit alone.
  */
 async function publishBesideFloor(cluster, settings, log) {
   log(`node: ${settings.publishes} publishes, and as many commits and signatures alone`);

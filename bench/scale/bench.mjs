@@ -1,4 +1,7 @@
-/** What it costs to look at a large node: each request of an operator and of Prometheus, at two sizes ten times apart. */
+/**
+ * What it costs to look at a large node: each request of an operator and of Prometheus, at two sizes ten
+ * times apart.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -94,7 +97,10 @@ const subjects = {
   },
 };
 
-/** Returns a section of the report. The part `fleet` is the reference fleet alone, `daily` its daily work, and `notifier` the cost of `notify`. `change` and `commands` run only when they are named. */
+/**
+ * Returns a section of the report. The part `fleet` is the reference fleet alone, `daily` its daily work, and
+ * `notifier` the cost of `notify`. `change` and `commands` run only when they are named.
+ */
 export async function benchScale(settings, log, part) {
   if (part?.includes('commands')) return { title: 'Scale', ...(await benchCommands(settings, log)) };
   if (part?.includes('change')) return { title: 'Scale', ...(await benchOneChange(settings, log)) };

@@ -1,4 +1,7 @@
-/** Loaded into a `seedlingd` with `--import`: tells the bench the processor time, longest block and memory of that process. Linux. */
+/**
+ * Loaded into a `seedlingd` with `--import`: tells the bench the processor time, longest block and memory of
+ * that process. Linux.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { serve } from '../lib/child.mjs';
 
@@ -21,7 +24,10 @@ function mainThreadMs() {
   return Number(readFileSync('/proc/thread-self/schedstat', 'utf8').split(' ')[0]) / 1e6;
 }
 
-/** A block is the main thread's work between two ticks of a timer. Time in which other processes had the processor does not count. */
+/**
+ * A block is the main thread's work between two ticks of a timer. Time in which other processes had the
+ * processor does not count.
+ */
 function tick() {
   const usedMs = mainThreadMs();
   watch.blockMs = Math.max(watch.blockMs, usedMs - watch.usedMs);

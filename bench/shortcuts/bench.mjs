@@ -1,4 +1,7 @@
-/** Measures code that is written for speed beside its plain form. A shortcut that saves less than a tenth should be deleted. */
+/**
+ * Measures code that is written for speed beside its plain form. A shortcut that saves less than a tenth
+ * should be deleted.
+ */
 import { hash } from 'node:crypto';
 import { fileOf } from '../lib/builds.mjs';
 import { figure, table, verdict } from '../lib/report.mjs';

@@ -1,4 +1,7 @@
-/** A program that imports the package at `argv[2]`, founds a grove, publishes and closes. Prints its whole processor time in milliseconds. */
+/**
+ * A program that imports the package at `argv[2]`, founds a grove, publishes and closes. Prints its whole
+ * processor time in milliseconds.
+ */
 import { mkdtempSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,6 +1,7 @@
 /**
- * Traffic: what the nodes of a group send while nothing is published, and for one changed value. The groups of all systems and sizes are
- * idle at the same time, each in a network namespace of its own, whose counter has every byte.
+ * Traffic: what the nodes of a group send while nothing is published, and for one changed value. The groups
+ * of all systems and sizes are idle at the same time, each in a network namespace of its own, whose counter
+ * has every byte.
  */
 import { join } from 'node:path';
 import { lackOfNamespaces, runPart } from '../field/bench.mjs';
@@ -21,7 +22,10 @@ const benches = {
   hub: (settings) => benchChanges('hub', settings, 'processor time for one value (ms)', undefined, []),
 };
 
-/** Takes the settings of the group and of this bench, and the names of the parts if not all. Returns a section of the report. */
+/**
+ * Takes the settings of the group and of this bench, and the names of the parts if not all. Returns a section
+ * of the report.
+ */
 export async function benchTraffic(settings, log, parts = Object.keys(benches)) {
   if (parts.some((part) => !(part in benches)))
     throw new Error(`the parts are: ${Object.keys(benches).join(', ')}`);

@@ -1,4 +1,7 @@
-/** `changes.mjs NAME SETTINGS`, as the first process of its own namespaces: what one changed value costs. Prints each case's figure by build, as JSON. */
+/**
+ * `changes.mjs NAME SETTINGS`, as the first process of its own namespaces: what one changed value costs.
+ * Prints each case's figure by build, as JSON.
+ */
 import { randomUUID } from 'node:crypto';
 import { startCrowd } from '../field/hub-memory.mjs';
 import { openInternet } from '../field/internet.mjs';

@@ -1,6 +1,7 @@
 /**
- * Our transport on both carriers beside the classes of `@matrixai/quic`, which sit on the same native library as our QUIC:
- * every measure in a child process of its own, the subjects in turn, several rounds, medians of the rounds.
+ * Our transport on both carriers beside the classes of `@matrixai/quic`, which sit on the same native library
+ * as our QUIC: every measure in a child process of its own, the subjects in turn, several rounds, medians of
+ * the rounds.
  */
 import { Child } from '../lib/child.mjs';
 import { figure, table, verdict } from '../lib/report.mjs';

@@ -1,19 +1,20 @@
 /**
  * The measurements of a transport, shared by all transports under test.
  *
- * A transport under test is made by `createTransport(behaviour)` and listens on loopback with mutual TLS. It has
+ * A transport under test is made by `createTransport(behaviour)` and listens on loopback with mutual TLS. It
+ * has
  *   connect()  resolves when both ends hold the authenticated connection: {openStream(), close()}
  *   close()    ends everything
- * and its server answers every bidirectional stream: `echo` writes back what it reads, `sink` reads to the end
- * and then writes one byte. A client stream has write(bytes) (waits while the transport is full), end(), and
- * read(), which gives the next bytes or null at the end.
+ * and its server answers every bidirectional stream: `echo` writes back what it reads, `sink` reads to the
+ * end and then writes one byte. A client stream has write(bytes) (waits while the transport is full), end(),
+ * and read(), which gives the next bytes or null at the end.
  */
 import { mean, median, quantile } from '../lib/statistics.mjs';
 import { milliseconds, nowNs, sleep } from '../lib/time.mjs';
 
 /**
- * Connections one after another: the time until both ends hold the connection, and how many whole lives (dial,
- * handshake, close waited for until the transport says it is over) fit in a second.
+ * Connections one after another: the time until both ends hold the connection, and how many whole lives
+ * (dial, handshake, close waited for until the transport says it is over) fit in a second.
  */
 async function handshakes(createTransport, { count, warmUp }) {
   const transport = await createTransport('echo');
@@ -63,7 +64,9 @@ async function throughput(createTransport, { megabytes, warmUpMegabytes, chunkBy
   return { megabytesPerSecond: (megabytes * 1_000) / elapsedMs };
 }
 
-/** What the process grows by for each open connection, both ends and one stream that carried a line included. */
+/**
+ * What the process grows by for each open connection, both ends and one stream that carried a line included.
+ */
 async function memory(createTransport, { connections, warmUp }) {
   const transport = await createTransport('echo');
   const held = [];

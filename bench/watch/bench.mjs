@@ -1,6 +1,7 @@
 /**
- * From one program's call to the last of four watching programs: Grove's library, its release, etcd and NATS, on loopback
- * and on a bad line. Also the follow socket: its time beside the library's, and its cost beside that of etcd's server.
+ * From one program's call to the last of four watching programs: Grove's library, its release, etcd and NATS,
+ * on loopback and on a bad line. Also the follow socket: its time beside the library's, and its cost beside
+ * that of etcd's server.
  */
 import { spawnSync } from 'node:child_process';
 import { publish, startCluster, stopCluster } from '../group/cluster.mjs';
@@ -74,8 +75,9 @@ function versionOf(command) {
 }
 
 /**
- * The groups of a round run side by side and take turns with each change, so that a busy machine slows all alike.
- * With `settings.replicas`, `serverMs` has each round's processor time for one change, of the last program's server.
+ * The groups of a round run side by side and take turns with each change, so that a busy machine slows all
+ * alike. With `settings.replicas`, `serverMs` has each round's processor time for one change, of the last
+ * program's server.
  */
 async function measureInTurn(settings, measured = systems) {
   const times = Object.fromEntries(measured.map((system) => [system, []]));

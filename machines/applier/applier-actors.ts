@@ -6,7 +6,9 @@ import type { PayloadLimits } from '../../src/node/protocol/limits.ts';
 import type { AbortReason, VersionId, VersionMessage } from '../../src/node/protocol/types.ts';
 import type { Committed, Membership, RefusedHash } from '../events.ts';
 
-/** A received payload with its sender. `linkId` and `boot` are null for a parked payload that is judged again. */
+/**
+ * A received payload with its sender. `linkId` and `boot` are null for a parked payload that is judged again.
+ */
 export interface QueuedCandidate {
   readonly linkId: string | null;
   readonly fingerprint: string;
@@ -24,11 +26,16 @@ export interface VerifyInput {
   readonly leaderKey: string;
   /** The keys from which a valid chain of leaders may start. */
   readonly pins: TermsPins;
-  /** The payload in force, which peers hold too: this one can be sent as a patch of it. Null while joining. */
+  /**
+   * The payload in force, which peers hold too: this one can be sent as a patch of it. Null while joining.
+   */
   readonly previous: VersionId | null;
 }
 
-/** The result of verifying a candidate, with the clock readings and the rollback floor that its judgement needs. */
+/**
+ * The result of verifying a candidate, with the clock readings and the rollback floor that its judgement
+ * needs.
+ */
 export interface CandidateVerified {
   readonly type: 'candidate.verified';
   readonly hash: string;
@@ -39,7 +46,10 @@ export interface CandidateVerified {
   readonly signatureValid: boolean;
   /** Wall clock, milliseconds since the epoch. */
   readonly now: number;
-  /** The wall clock of the node's start plus the time since, which no step of the clock changes. Default: `now`. */
+  /**
+   * The wall clock of the node's start plus the time since, which no step of the clock changes. Default:
+   * `now`.
+   */
   readonly steadyNow?: number;
   /** The highest seq this node held in that grove before it left; 0 when it never did. */
   readonly floorSeq: number;
@@ -61,7 +71,9 @@ export interface PayloadStored extends Committed {
 
 export type StoreDone = PayloadStored | { readonly type: 'store.failed'; readonly detail: string };
 
-/** What the applier stores besides the current payload: parked and refused payloads, and evidence of forks. */
+/**
+ * What the applier stores besides the current payload: parked and refused payloads, and evidence of forks.
+ */
 export type KeepInput =
   | {
       readonly kind: 'park';

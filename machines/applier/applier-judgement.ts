@@ -1,6 +1,6 @@
 /**
- * The rules behind the applier's guards and actions: how a candidate compares with the stored payload, and what is
- * reported about it.
+ * The rules behind the applier's guards and actions: how a candidate compares with the stored payload, and
+ * what is reported about it.
  */
 import {
   type CandidateVerdict,
@@ -23,7 +23,10 @@ const nothingPinned: JoinPin = {
 };
 
 // g[impl membership.join-pins]
-/** The grove, leader and version that candidates are judged against: from the stored payload, or from the invite while joining. */
+/**
+ * The grove, leader and version that candidates are judged against: from the stored payload, or from the
+ * invite while joining.
+ */
 export function holdingOf(own: OwnPlace): Holding {
   const { membership } = own;
   if (membership !== null) {
@@ -90,7 +93,9 @@ export function verdictOutcome(verdict: VerifiedVerdict): CandidateOutcome | nul
   }
 }
 
-/** The report for operators about a candidate that was not applied; null when the judgement causes no event. */
+/**
+ * The report for operators about a candidate that was not applied; null when the judgement causes no event.
+ */
 export function rejectionOf(
   outcome: CandidateOutcome,
   fingerprint: string,

@@ -1,4 +1,7 @@
-/** The steps of the applier: pure functions from the context and an event to changes of the context and events for other actors. */
+/**
+ * The steps of the applier: pure functions from the context and an event to changes of the context and events
+ * for other actors.
+ */
 import {
   candidateQueueMax,
   forkEvidenceMax,

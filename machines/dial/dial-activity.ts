@@ -1,4 +1,6 @@
-/** What the dial loop does between two rounds, and why it dials nobody. Each answer is a state of its chart. */
+/**
+ * What the dial loop does between two rounds, and why it dials nobody. Each answer is a state of its chart.
+ */
 import { isLinkedWithAll, memoized, missesLinks, worthDialling } from '../../src/node/protocol/index.ts';
 import type { DialContext } from './dial-context.ts';
 

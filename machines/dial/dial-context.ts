@@ -110,7 +110,9 @@ export type DialEffect =
   | { readonly do: 'rest'; readonly fingerprint: string; readonly delayMs: number; readonly retry: boolean }
   | { readonly do: 'await-acceptance'; readonly fingerprint: string }
   | { readonly do: 'stop-waiting'; readonly fingerprint: string }
-  /** Dial these members, or with null any that are due. Ignored while the node is suspected of being revoked. */
+  /**
+   * Dial these members, or with null any that are due. Ignored while the node is suspected of being revoked.
+   */
   | { readonly do: 'want'; readonly fingerprints: readonly string[] | null }
   | { readonly do: 'save-later' | 'save-never' | 'advertise-later' | 'want-round' | 'stop-probe' }
   | { readonly do: 'send'; readonly event: FromDialLoop };
@@ -148,7 +150,8 @@ export function initialDialContext(input: DialInput): DialContext {
     linksAdvertised: 1,
     hintsLooked: {},
     unsaved: [],
-    // The first round sends the full address list, because links that came up before it were greeted without addresses.
+    // The first round sends the full address list, because links that came up before it were greeted without
+    // addresses.
     roundsSinceAdvertisement: roundsBetweenAdvertisements,
     roundsToTrade: 0,
     unsent: null,

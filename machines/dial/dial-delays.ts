@@ -1,6 +1,6 @@
 /**
- * The named delays of dialling, in milliseconds. They run on the clock handed to the root actor. `roundInterval`,
- * `restBase` and `restMax` are means and bounds that random jitter varies.
+ * The named delays of dialling, in milliseconds. They run on the clock handed to the root actor.
+ * `roundInterval`, `restBase` and `restMax` are means and bounds that random jitter varies.
  */
 import type { DialTimings } from '../../src/node/protocol/index.ts';
 

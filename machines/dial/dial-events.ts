@@ -1,4 +1,6 @@
-/** The events that cross the borders of the dial loop and of a dial attempt, one line of documentation each. */
+/**
+ * The events that cross the borders of the dial loop and of a dial attempt, one line of documentation each.
+ */
 
 import type { SavedRow } from '../../src/node/protocol/dialling/book.ts';
 import type { PeerTarget } from '../../src/node/protocol/dialling/plan-round.ts';
@@ -19,7 +21,8 @@ export interface AddressFailure {
 
 // Supervisor and links → dial loop.
 /**
- * The members of the newest payload. `leads`: this node is the leader; may be omitted otherwise. `rows`: known addresses of new members.
+ * The members of the newest payload. `leads`: this node is the leader; may be omitted otherwise. `rows`:
+ * known addresses of new members.
  */
 export type MembersChanged = {
   readonly type: 'members.changed';
@@ -40,8 +43,8 @@ export type LinkUp = {
   readonly at: string;
 };
 /**
- * A link closed, or a dialled link was never accepted. One event for each link. `error`: the link did not close in
- * an orderly way.
+ * A link closed, or a dialled link was never accepted. One event for each link. `error`: the link did not
+ * close in an orderly way.
  */
 export type LinkDown = {
   readonly type: 'link.down';
@@ -78,7 +81,9 @@ export type Wake = { readonly type: 'wake' };
 type RevocationSuspected = { readonly type: 'revocation.suspected'; readonly on: boolean };
 /** Save the changed rows of the address book now, because the node stops or changes groves. */
 type BookFlush = { readonly type: 'book.flush' };
-/** A takeover from the leader `replacing` waits for the members that can be reached; null: the wait has ended. */
+/**
+ * A takeover from the leader `replacing` waits for the members that can be reached; null: the wait has ended.
+ */
 type MembersSeek = { readonly type: 'members.seek'; readonly replacing: string | null };
 export type ToDialLoop =
   | MembersSeek
@@ -105,7 +110,9 @@ export type FetchStranded = { readonly type: 'fetch.stranded' };
 export type AddressProbed = { readonly type: 'address.probed'; readonly isReached: boolean } & PeerTarget;
 
 // Introduction → dial loop.
-/** Which key answered at a way in, if any, and how many bytes it sent. Its version has gone to the applier. */
+/**
+ * Which key answered at a way in, if any, and how many bytes it sent. Its version has gone to the applier.
+ */
 export type IntroductionEnded = {
   readonly type: 'introduction.ended';
   readonly address: string;
@@ -114,7 +121,10 @@ export type IntroductionEnded = {
 };
 
 // Dial loop → links; `book.save` goes to the supervisor.
-/** A dial completed the handshake. Answered with `link.up` once the peer accepts, and with one `link.down` in any case. */
+/**
+ * A dial completed the handshake. Answered with `link.up` once the peer accepts, and with one `link.down` in
+ * any case.
+ */
 export type LinkDialled = {
   readonly type: 'link.dialled';
   readonly linkId: string;
@@ -136,7 +146,10 @@ export type MembersSought = { readonly type: 'members.sought' };
 export type FromDialLoop = MembersSought | LinkDialled | LinkRetire | BookSave | PeersChanged;
 
 // Address → attempt.
-/** The handshake is done and showed the right fingerprint. The actor that takes the attempt's output owns the link. */
+/**
+ * The handshake is done and showed the right fingerprint. The actor that takes the attempt's output owns the
+ * link.
+ */
 type AddressConnected = {
   readonly type: 'address.connected';
   readonly linkId: string;

@@ -1,4 +1,7 @@
-/** The dial loop's step for a `peers` message: new addresses, marks, and what the sender says of its own links. */
+/**
+ * The dial loop's step for a `peers` message: new addresses, marks, and what the sender says of its own
+ * links.
+ */
 import {
   addHints,
   type BookRow,

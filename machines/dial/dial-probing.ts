@@ -1,4 +1,7 @@
-/** The dial loop's steps on a hub: it probes its peers one at a time, and tells its members which of them can be dialled. */
+/**
+ * The dial loop's steps on a hub: it probes its peers one at a time, and tells its members which of them can
+ * be dialled.
+ */
 import { changeRow, nextProbe, proveAddress } from '../../src/node/protocol/index.ts';
 import { changing, nothing, together } from '../step.ts';
 import { advertiseLater, newsOf } from './dial-advertising.ts';

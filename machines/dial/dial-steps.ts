@@ -1,26 +1,30 @@
 /**
  * The steps of the dial loop, which keeps a node linked with its grove.
  *
- * The problem: no server knows where the members are. Most of them are behind NAT and never answer a dial, an unanswered dial
- * costs up to 15 KB on a line that may be paid by the byte, and a site that stops dialling its hub is lost until somebody
- * travels there. So a node has to dial seldom while it is linked, and must never stop dialling while it has no link.
+ * The problem: no server knows where the members are. Most of them are behind NAT and never answer a dial, an
+ * unanswered dial costs up to 15 KB on a line that may be paid by the byte, and a site that stops dialling
+ * its hub is lost until somebody travels there. So a node has to dial seldom while it is linked, and must
+ * never stop dialling while it has no link.
  *
- * The idea: the address book has a row for each member, and each row goes round a small cycle. It is `idle`, then `dialling`,
- * then `settling` from the handshake until the peer's first message; after a failure it is `resting`, for a back-off that doubles.
- * About every 30 s a round counts the links, and dials idle members if some are missing (`src/node/protocol/dialling/plan-round.ts`
- * chooses them). Between rounds the node dials only for a reason: a link broke, a short back-off ended, or an address is new.
- * While the node has a link, failed dials also use up an allowance that refills slowly.
+ * The idea: the address book has a row for each member, and each row goes round a small cycle. It is `idle`,
+ * then `dialling`, then `settling` from the handshake until the peer's first message; after a failure it is
+ * `resting`, for a back-off that doubles. About every 30 s a round counts the links, and dials idle members
+ * if some are missing (`src/node/protocol/dialling/plan-round.ts` chooses them). Between rounds the node
+ * dials only for a reason: a link broke, a short back-off ended, or an address is new. While the node has a
+ * link, failed dials also use up an allowance that refills slowly.
  *
  * What must always hold:
- * - A row that is not idle has exactly one attempt or timer that ends its phase. Otherwise its member is never dialled again.
+ * - A row that is not idle has exactly one attempt or timer that ends its phase. Otherwise its member is
+ *   never dialled again.
  * - A link counts from the peer's first message, because a peer refuses a node only after the handshake.
- * - A node that has no link, or does not hear its leader, retries the members that it reached last within 30 s, whatever its allowance.
- * - An address that worked, or that an operator gave, is saved at once, and is never deleted after a dial. When another key
- *   answers there, or its member is removed, it becomes a way in: an address at which a node that is cut off asks for the
- *   current payload (`dial-ways-in.ts`).
+ * - A node that has no link, or does not hear its leader, retries the members that it reached last within 30
+ *   s, whatever its allowance.
+ * - An address that worked, or that an operator gave, is saved at once, and is never deleted after a dial.
+ *   When another key answers there, or its member is removed, it becomes a way in: an address at which a node
+ *   that is cut off asks for the current payload (`dial-ways-in.ts`).
  *
- * Each step is a pure function from the context and an event to changes of the context and effects. The chart in
- * `dial-machine.ts` decides when a step applies.
+ * Each step is a pure function from the context and an event to changes of the context and effects. The chart
+ * in `dial-machine.ts` decides when a step applies.
  */
 import {
   addConfigured,
@@ -94,7 +98,9 @@ import type {
 import { keepRemoved, noteAnswer, noteStrangers, rowsOfIntroduced } from './dial-ways-in.ts';
 
 // g[impl dial.round]
-/** A round: refills the allowances, marks the links that lasted as steady, and dials the members that are due. */
+/**
+ * A round: refills the allowances, marks the links that lasted as steady, and dials the members that are due.
+ */
 export function haveRound(context: DialContext): DialStep {
   const rounds = context.roundsSinceAdvertisement + 1;
   const counted = countRound(context);
@@ -126,7 +132,10 @@ export function haveRound(context: DialContext): DialStep {
 }
 
 // g[impl dial.allowance] g[impl dial.cut-off]
-/** Advances the round counters. A node that is cut off refills its allowance of failed dials faster, unless its line is metered. */
+/**
+ * Advances the round counters. A node that is cut off refills its allowance of failed dials faster, unless
+ * its line is metered.
+ */
 function countRound(context: DialContext) {
   const roundsUnheard = context.leads ? 0 : Math.min(context.roundsUnheard + 1, roundsUntilCutOff);
   const next = { ...context, roundsUnheard };
@@ -253,8 +262,8 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
       own.length === 0 ? advertiseLinks({ ...proved, linked }) : advertiseLater(context, newsOf(...own));
     return together(up, remember(proved, [fingerprint]), announced);
   }
-  // Saves a newly proven address at once. A node killed before the next regular save might otherwise know no address
-  // of its grove.
+  // Saves a newly proven address at once. A node killed before the next regular save might otherwise know no
+  // address of its grove.
   const unsaved = [...new Set([...context.unsaved, fingerprint])];
   const news = isRoutineLink(context, addresses) ? newsOf(...own) : newsOf(...own, fingerprint);
   return together(up, saveBook({ ...proved, unsaved }), advertiseLater(context, news));
@@ -262,8 +271,9 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
 
 // g[impl hint.routine]
 /**
- * Whether the announcement of a new link can wait. It can in a large grove, where most new links lead to members never met before,
- * unless the member may have moved or links are missing. Otherwise a hub would send every member's address to all its other members.
+ * Whether the announcement of a new link can wait. It can in a large grove, where most new links lead to
+ * members never met before, unless the member may have moved or links are missing. Otherwise a hub would send
+ * every member's address to all its other members.
  */
 function isRoutineLink(context: DialContext, addresses: BookRow['addresses']): boolean {
   if (context.members.length <= peersEntriesMax) return false;
@@ -315,8 +325,8 @@ function wakeHubs(context: DialContext, lost: string): DialStep {
 }
 
 /**
- * Decides on a dial after a lost link. A link that is renewed, or lost by an error, is dialled again; a node with too few links dials any
- * peer. Links that keep closing within a round get a growing back-off.
+ * Decides on a dial after a lost link. A link that is renewed, or lost by an error, is dialled again; a node
+ * with too few links dials any peer. Links that keep closing within a round get a growing back-off.
  */
 function redial(context: DialContext, { fingerprint, error, isRenewed }: LinkDown, row: BookRow): DialStep {
   const alone = isAlone(context);
@@ -335,8 +345,8 @@ function redial(context: DialContext, { fingerprint, error, isRenewed }: LinkDow
 
 // g[impl dial.told]
 /**
- * Saves addresses from an operator, invite or introduction immediately: they may be the node's only route to its grove. Restarts a
- * running dial, which would take its full time-out if the old addresses are dead.
+ * Saves addresses from an operator, invite or introduction immediately: they may be the node's only route to
+ * its grove. Restarts a running dial, which would take its full time-out if the old addresses are dead.
  */
 export function addressesGiven(context: DialContext, { rows }: Pick<AddressesGiven, 'rows'>): DialStep {
   const given = rows.filter(({ fingerprint }) => isOther(context, fingerprint));
@@ -362,7 +372,10 @@ export function addressesGiven(context: DialContext, { rows }: Pick<AddressesGiv
 }
 
 // g[impl enrolment.reachable]
-/** A linked member is not dialled, so the leader takes its operator's word that the source of that link can be dialled. */
+/**
+ * A linked member is not dialled, so the leader takes its operator's word that the source of that link can be
+ * dialled.
+ */
 function markedByOperator({ leads, linked, book }: DialContext, rows: readonly SavedRow[]): Book {
   return Object.fromEntries(
     rows.flatMap(({ fingerprint, addresses: given }) => {
@@ -378,7 +391,10 @@ function markedByOperator({ leads, linked, book }: DialContext, rows: readonly S
 }
 
 // g[impl dial.introduction]
-/** A member that answered at a way in is dialled there. A node that is no member yet is dialled only once a payload lists it. */
+/**
+ * A member that answered at a way in is dialled there. A node that is no member yet is dialled only once a
+ * payload lists it.
+ */
 export function introductionEnded(context: DialContext, event: IntroductionEnded): DialStep {
   const dialThere = (known: DialContext) =>
     addressesGiven(known, { rows: rowsOfIntroduced(known, (peer) => peer === event.fingerprint) });
@@ -439,7 +455,10 @@ function followMembers(context: DialContext, event: MembersChanged, gone: readon
   );
 }
 
-/** Adds the configured addresses of `rows` to the book's existing rows, and returns only the rows that changed. */
+/**
+ * Adds the configured addresses of `rows` to the book's existing rows, and returns only the rows that
+ * changed.
+ */
 function mergeConfigured(book: Book, rows: readonly SavedRow[]): Book {
   const merged: Record<string, BookRow> = {};
   for (const { fingerprint, addresses } of rows) {
@@ -484,7 +503,10 @@ export function addressesChanged(context: DialContext, event: AddressesChanged):
       );
 }
 
-/** Carries out a plan: starts its dials, marks their rows as `dialling`, and asks the links actor to retire surplus links. */
+/**
+ * Carries out a plan: starts its dials, marks their rows as `dialling`, and asks the links actor to retire
+ * surplus links.
+ */
 function carryOut(context: DialContext, plan: DialPlan): DialStep {
   const dialled = plan.dials.map(({ fingerprint, trading }): [string, BookRow] => [
     fingerprint,
@@ -504,8 +526,8 @@ function carryOut(context: DialContext, plan: DialPlan): DialStep {
 }
 
 /**
- * Records a failed dial. `addresses` counts the failed addresses, and is 0 if the peer refused the link after the handshake. A peer with an
- * inbound link needs no back-off.
+ * Records a failed dial. `addresses` counts the failed addresses, and is 0 if the peer refused the link after
+ * the handshake. A peer with an inbound link needs no back-off.
  */
 function failed(
   context: DialContext,
@@ -524,14 +546,18 @@ function failed(
   const book = changeRow(context.book, fingerprint, { failures, lastError, trading: false });
   const failedDialsLeft = Math.max(context.failedDialsLeft - Math.max(1, addresses), -failedDialsDebtMax);
   const known = { ...context, book };
-  // A hub refuses its members while it is revoked or waits for its backup. Only a revoked node is refused for good.
+  // A hub refuses its members while it is revoked or waits for its backup. Only a revoked node is refused for
+  // good.
   const needsHub = missesLeader(known) && hasAnswered(row) && !saysRevoked;
   const restMaxMs = addresses > 0 || needsHub ? restMaxOf(known, fingerprint) : dialDelays.restMax;
   const resting = rest(known, fingerprint, failures, restMaxMs);
   return together(resting, { changes: { failedDialsLeft }, effects: next });
 }
 
-/** A leader or a metered node retries its hub quickly for this many failures, about ten minutes, while its other links may lead nowhere. */
+/**
+ * A leader or a metered node retries its hub quickly for this many failures, about ten minutes, while its
+ * other links may lead nowhere.
+ */
 const quickRetriesMax = 20;
 
 // g[impl dial.back-off] g[impl dial.worked]
@@ -547,7 +573,10 @@ function restMaxOf(context: DialContext, fingerprint: string): number {
 }
 
 // g[impl dial.spread]
-/** The time over which the members of a hub spread their dials; 0 if the grove is too small to overload the hub. */
+/**
+ * The time over which the members of a hub spread their dials; 0 if the grove is too small to overload the
+ * hub.
+ */
 function spreadMsOf(context: DialContext, row: BookRow | undefined): number {
   const { members, linked } = context;
   const isHub = hasAnswered(row) && Object.keys(linked).length < lastReachedMax;
@@ -600,8 +629,9 @@ function sourceList(addresses: BookRow['addresses']): string {
 
 // g[impl terms.listen-first]
 /**
- * During a takeover: whether every member with an address is linked, or has failed to answer. The leader is presumed lost, and is waited for
- * only while no other member is linked. A node without any link has heard nothing, and so keeps trying other members.
+ * During a takeover: whether every member with an address is linked, or has failed to answer. The leader is
+ * presumed lost, and is waited for only while no other member is linked. A node without any link has heard
+ * nothing, and so keeps trying other members.
  */
 export function hasSought({ replacing, book, linked }: DialContext): boolean {
   if (replacing === null) return false;

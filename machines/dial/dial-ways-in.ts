@@ -1,6 +1,6 @@
 /**
- * The dial loop's steps for ways in: old addresses at which a node that is cut off asks for the current payload.
- * `src/node/protocol/dialling/ways-in.ts` explains the idea.
+ * The dial loop's steps for ways in: old addresses at which a node that is cut off asks for the current
+ * payload. `src/node/protocol/dialling/ways-in.ts` explains the idea.
  */
 import {
   addConfigured,
@@ -40,7 +40,9 @@ export function askNewest(context: DialContext): DialStep {
   return ask(context, openWaysIn(context));
 }
 
-/** Asks the addresses of `wanted` for an introduction, in order, until `introductionsMax` questions are open. */
+/**
+ * Asks the addresses of `wanted` for an introduction, in order, until `introductionsMax` questions are open.
+ */
 function ask({ waysIn }: Pick<DialContext, 'waysIn'>, wanted: readonly WayIn[]): DialStep {
   const room = introductionsMax - waysIn.filter(({ isBeingAsked }) => isBeingAsked).length;
   const chosen = wanted.filter(({ isBeingAsked }) => !isBeingAsked).slice(0, room);
@@ -94,7 +96,10 @@ export function noteReturn(
 }
 
 // g[impl dial.members]
-/** Keeps the addresses of members that were removed. `context` has the new members; an empty list means that the node has left or is stopping. */
+/**
+ * Keeps the addresses of members that were removed. `context` has the new members; an empty list means that
+ * the node has left or is stopping.
+ */
 export function keepRemoved(context: DialContext, removed: Book): DialStep {
   if (context.members.length === 0) {
     const underWay = context.waysIn.filter(({ isBeingAsked }) => isBeingAsked);
@@ -116,7 +121,10 @@ export function keepRemoved(context: DialContext, removed: Book): DialStep {
 }
 
 // g[impl dial.told]
-/** Saves the addresses that an operator gave for nodes that this node's version does not list, and requests an introduction from each. */
+/**
+ * Saves the addresses that an operator gave for nodes that this node's version does not list, and requests an
+ * introduction from each.
+ */
 export function askUnlisted(
   context: DialContext,
   { rows }: { readonly rows: readonly SavedRow[] },

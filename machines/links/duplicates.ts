@@ -55,7 +55,10 @@ export function judgeBoots(context: LinkFacts, { fingerprint, boot, at }: PeerGr
 }
 
 // g[impl gossip.clone]
-/** Records that two processes use one key. Operators get another event only after `identityConflictMs` without a conflict. */
+/**
+ * Records that two processes use one key. Operators get another event only after `identityConflictMs` without
+ * a conflict.
+ */
 export function noteConflict(
   context: LinkFacts,
   { fingerprint, at }: Pick<PeerCloned, 'fingerprint' | 'at'>,

@@ -1,4 +1,7 @@
-/** Links whose actors fail. They have a limit of their own, because a peer's messages must not be able to stop the node. */
+/**
+ * Links whose actors fail. They have a limit of their own, because a peer's messages must not be able to stop
+ * the node.
+ */
 
 import { closeCodes, linkFailuresMax } from '../../src/node/protocol/index.ts';
 import { peerName } from '../actor-of-node.ts';
@@ -22,7 +25,10 @@ export function closeFailed(context: LinkFacts, actorId: string): LinkStep {
 }
 
 // g[impl membership.supervision]
-/** XState cannot give the peer actors and timers of a failed links actor to its replacement. The peers end with their links. */
+/**
+ * XState cannot give the peer actors and timers of a failed links actor to its replacement. The peers end
+ * with their links.
+ */
 export function closeInherited({ links, linkFailures }: LinkFacts): LinkStep {
   const timers = linkFailures.map((fingerprint): LinkEffect => ({ do: 'forgive-later', fingerprint }));
   return { changes: { links: {} }, effects: [...timers, ...Object.values(links).flatMap(cutOff)] };

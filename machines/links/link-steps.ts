@@ -40,7 +40,10 @@ import {
 import type { NodeChanged } from './links-events.ts';
 import { endOf } from './subscribers.ts';
 
-/** Records a new link and starts its peer actor. A joining node takes the grove's id and the leader from the invite. */
+/**
+ * Records a new link and starts its peer actor. A joining node takes the grove's id and the leader from the
+ * invite.
+ */
 export function greetPeer(context: LinkFacts, event: LinkAccepted | LinkDialled): LinkStep {
   const { linkId, fingerprint, address } = event;
   const direction = event.type === 'link.accepted' ? 'inbound' : 'outbound';
@@ -100,12 +103,18 @@ function claimOf({ seq, termChain }: PeerGreeted): Pick<VersionId, 'seq' | 'term
   return termChain === undefined ? { seq } : { seq, termChain };
 }
 
-/** Whether the peer is a member or, on a removed node, one of the members that it still dials. Other peers are former members. */
+/**
+ * Whether the peer is a member or, on a removed node, one of the members that it still dials. Other peers are
+ * former members.
+ */
 function isFellow(context: LinkFacts, fingerprint: string): boolean {
   return isListed(membersToDial(context), fingerprint);
 }
 
-/** After a member's greeting: tells operators, the dial loop and the publisher, and sends the known addresses to the peer. */
+/**
+ * After a member's greeting: tells operators, the dial loop and the publisher, and sends the known addresses
+ * to the peer.
+ */
 export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
   const { linkId, fingerprint, at } = event;
   const record = context.links[linkId];
@@ -131,8 +140,9 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
     effects.push({ do: 'peer', linkId, event: tellOf(context.peerEntries) });
   }
   // g[impl gossip.suspicion]
-  // A greeting withdraws the peer's report of this node's removal, unless the peer is ahead: members greet a removed node too. If the
-  // peer's newer payload lists this node again, that payload clears all such reports.
+  // A greeting withdraws the peer's report of this node's removal, unless the peer is ahead: members greet a
+  // removed node too. If the peer's newer payload lists this node again, that payload clears all such
+  // reports.
   if (record.ahead !== undefined || !context.revocationReporters.includes(fingerprint))
     return { changes: {}, effects };
   const revocationReporters = context.revocationReporters.filter((reporter) => reporter !== fingerprint);
@@ -140,7 +150,10 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
 }
 
 // g[impl removal.sent-nothing-else] g[impl removal.still-heard]
-/** Sends a former member the payload that removed it. The link stays open briefly, so that the peer can send a newer payload. */
+/**
+ * Sends a former member the payload that removed it. The link stays open briefly, so that the peer can send a
+ * newer payload.
+ */
 function answerFormer({ linkId, removal }: LinkRecord, { version }: Membership): LinkStep {
   const reason = revokedReason(version.seq);
   const proof: LinkEffect[] =
@@ -157,7 +170,10 @@ function answerFormer({ linkId, removal }: LinkRecord, { version }: Membership):
 const goOnAboveMs = 10_000;
 
 // g[impl terms.numbers]
-/** Republishes above the version of a member that followed other terms and so has a higher `seq` than the leader. */
+/**
+ * Republishes above the version of a member that followed other terms and so has a higher `seq` than the
+ * leader.
+ */
 function goOnAbove(
   { input, membership }: LinkFacts,
   claimed: Pick<VersionId, 'seq' | 'termChain'>,
@@ -186,7 +202,8 @@ function tellOf(entries: readonly PeerEntry[]): LinksToPeer {
 }
 
 /**
- * Whether both nodes dialled each other. Then the same process received our addresses over the other link already.
+ * Whether both nodes dialled each other. Then the same process received our addresses over the other link
+ * already.
  */
 function isCrossing({ links }: LinkFacts, { linkId, fingerprint, boot }: PeerGreeted): boolean {
   const direction = links[linkId]?.direction;
@@ -213,7 +230,10 @@ export function passHints(_context: LinkFacts, { fingerprint, entries }: PeerHin
 }
 
 // g[impl dial.metered]
-/** Offers a surplus link to the tree, which keeps it if it carries payloads. A metered node closes the link in any case. */
+/**
+ * Offers a surplus link to the tree, which keeps it if it carries payloads. A metered node closes the link in
+ * any case.
+ */
 export function offerSurplus({ input, links }: LinkFacts, { fingerprint }: LinkRetire): LinkStep {
   if (input.metered) {
     const event = { type: 'peer.close' as const, code: closeCodes.ok, reason: 'this node keeps one link' };
@@ -223,7 +243,9 @@ export function offerSurplus({ input, links }: LinkFacts, { fingerprint }: LinkR
   return sending({ do: 'tree', event: { type: 'link.surplus', fingerprint } });
 }
 
-/** Passes the verdict on a payload to its link, which may have closed while a full disk delayed the judgement. */
+/**
+ * Passes the verdict on a payload to its link, which may have closed while a full disk delayed the judgement.
+ */
 export function passVerdict(context: LinkFacts, event: CandidateJudged): LinkStep {
   const { linkId, outcome } = event;
   if (context.links[linkId] === undefined) return nothing;
@@ -272,8 +294,9 @@ export function forgetLink(context: LinkFacts, event: PeerClosed): LinkStep {
 }
 
 /**
- * Whether a closed link needs no immediate redial: it closed with `ok`, or as the duplicate of another link. If the peer closed a duplicate
- * and this node has no other link to it, the peer kept a link to a clone of this node. A redial lets it detect the clone.
+ * Whether a closed link needs no immediate redial: it closed with `ok`, or as the duplicate of another link.
+ * If the peer closed a duplicate and this node has no other link to it, the peer kept a link to a clone of
+ * this node. A redial lets it detect the clone.
  */
 function isOrderly({ by, code, fingerprint }: PeerClosed, others: LinkFacts['links']): boolean {
   if (by === 'transport') return false;
@@ -290,11 +313,13 @@ export function endText({ by, code, reason, aborted }: PeerClosed): string {
 
 // g[impl gossip.suspicion]
 /**
- * A peer reports that this node was removed. The report of the leader counts alone, otherwise two peers are needed.
+ * A peer reports that this node was removed. The report of the leader counts alone, otherwise two peers are
+ * needed.
  */
 export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep {
   const { publishes, membership, input } = context;
-  // A hand-over continues despite reports of removal: its grant either has the best rank, or was withdrawn and loses anyway.
+  // A hand-over continues despite reports of removal: its grant either has the best rank, or was withdrawn
+  // and loses anyway.
   const takesHandedOver = publishes && membership?.succession?.next === input.ownFingerprint;
   if (takesHandedOver || !saysRemoved(context, event)) return nothing;
   const reporters = context.revocationReporters.filter((reporter) => reporter !== event.fingerprint);
@@ -302,8 +327,9 @@ export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep 
 }
 
 /**
- * A report with a payload number that this node already has is outdated, because that payload lists the node or was
- * replaced. Numbers of other terms say nothing, so a peer that greeted with later terms is always believed.
+ * A report with a payload number that this node already has is outdated, because that payload lists the node
+ * or was replaced. Numbers of other terms say nothing, so a peer that greeted with later terms is always
+ * believed.
  */
 export function saysRemoved(context: LinkFacts, event: PeerClosed): boolean {
   if (event.by !== 'peer' || event.code !== closeCodes.revoked) return false;
@@ -318,7 +344,8 @@ export function forgetRemovalReports(
   { revocationReporters, membership, join, publishes }: LinkFacts,
   { node }: NodeChanged,
 ): LinkStep {
-  // A links actor that has just started keeps the reports of removal that were stored with the current payload.
+  // A links actor that has just started keeps the reports of removal that were stored with the current
+  // payload.
   const isStarting = membership === null && join === null && !publishes;
   if (isStarting || revocationReporters.length === 0 || node.revoked || node.membership === membership)
     return nothing;
@@ -327,7 +354,10 @@ export function forgetRemovalReports(
   });
 }
 
-/** `members.sought` passes through the links actor, so that it reaches the publisher after the greeting of the last member. */
+/**
+ * `members.sought` passes through the links actor, so that it reaches the publisher after the greeting of the
+ * last member.
+ */
 export function passSought(_context: LinkFacts, event: MembersSought): LinkStep {
   return sending({ do: 'publisher', event });
 }
@@ -340,7 +370,10 @@ export function greetInviter(context: LinkFacts, event: JoinReached): LinkStep {
 }
 
 // g[impl membership.join-dialled]
-/** Greets the invite's leader, or a member that a healed node knew, on a link that it dialled, unless the join has a link. */
+/**
+ * Greets the invite's leader, or a member that a healed node knew, on a link that it dialled, unless the join
+ * has a link.
+ */
 export function admitLeader(context: LinkFacts, event: LinkAccepted): LinkStep {
   const { join } = context;
   const { linkId, fingerprint, address } = event;
@@ -358,7 +391,9 @@ export function dropInviter(_context: LinkFacts, { linkId, reason }: JoinDropped
 }
 
 // g[impl membership.rejoin]
-/** The join hears of its own link only. Links of the grove that the node just left may close at the same time. */
+/**
+ * The join hears of its own link only. Links of the grove that the node just left may close at the same time.
+ */
 export function tellJoin({ join }: LinkFacts, event: ToJoin): LinkStep {
   if (join === null || join.linkId !== event.linkId) return nothing;
   const changes = event.type === 'peer.closed' ? { join: { ...join, linkId: null } } : {};

@@ -28,7 +28,10 @@ export interface LinkRecord {
   readonly removal?: VersionId;
   /** The peer's greeting said that the peer may have lost a payload in a crash. */
   readonly recovering?: boolean;
-  /** The surplus one of two links to a peer. It closes after a moment, so that lines on their way still arrive. */
+  /**
+   * The surplus one of two links to a peer. It closes after a moment, so that lines on their way still
+   * arrive.
+   */
   readonly retiring: boolean;
 }
 
@@ -42,7 +45,9 @@ export interface JoinInProgress {
   readonly leaderDials?: boolean;
   /** The members whose dials a healed node answers. */
   readonly callers?: readonly string[];
-  /** The open link of the current attempt; null without one. Links of the previous grove may still be closing. */
+  /**
+   * The open link of the current attempt; null without one. Links of the previous grove may still be closing.
+   */
   readonly linkId: string | null;
 }
 
@@ -145,8 +150,9 @@ export function doubtOf({ recovering }: Pick<LinkRecord, 'recovering'>): Pick<Li
 
 // g[impl removal.no-take-over]
 /**
- * The members whose report of this node's removal still counts under the next payload. A payload of another leader, or of a new line, lists
- * the node anew. A leader's own next version proves nothing, and drops only the reports of members that it removes.
+ * The members whose report of this node's removal still counts under the next payload. A payload of another
+ * leader, or of a new line, lists the node anew. A leader's own next version proves nothing, and drops only
+ * the reports of members that it removes.
  */
 export function removalReportersAfter(
   { revocationReporters, membership }: Pick<LinkFacts, 'revocationReporters' | 'membership'>,

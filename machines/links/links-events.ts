@@ -7,10 +7,16 @@ export const subscribers = ['endpoint', 'tree', 'reports', 'enrolments', 'dialLo
 export type Subscriber = (typeof subscribers)[number];
 
 // Supervisor → links.
-/** The node's place in its grove has changed. `membersRemoved` is present when a payload changed the list of members. */
+/**
+ * The node's place in its grove has changed. `membersRemoved` is present when a payload changed the list of
+ * members.
+ */
 export type NodeChanged = {
   readonly type: 'node.changed';
-  /** Includes the stored `revocationReporters` when the node returns to a grove, because the links actor cleared them on leaving. */
+  /**
+   * Includes the stored `revocationReporters` when the node returns to a grove, because the links actor
+   * cleared them on leaving.
+   */
   readonly node: NodeFacts & Partial<Pick<LinkMemory, 'revocationReporters'>>;
   readonly membersRemoved?: readonly string[] | undefined;
 };

@@ -1,4 +1,7 @@
-/** The events that tell the links actor's subscribers of a greeted or closed link, and a new subscriber of the open links. */
+/**
+ * The events that tell the links actor's subscribers of a greeted or closed link, and a new subscriber of the
+ * open links.
+ */
 
 import type { LinkEnd, LinkEnded } from '../peer/peer-events.ts';
 import { nothing, sending } from '../step.ts';

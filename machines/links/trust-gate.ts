@@ -1,4 +1,7 @@
-/** Which nodes may open a link in each state of the links actor, and which open links close when the state changes. */
+/**
+ * Which nodes may open a link in each state of the links actor, and which open links close when the state
+ * changes.
+ */
 
 import { closeCodes, leavingReason } from '../../src/node/protocol/index.ts';
 import type { Membership, TrustSet } from '../events.ts';
@@ -6,7 +9,10 @@ import { nothing, sending, together } from '../step.ts';
 import { callersOf, type LinkEffect, type LinkFacts, type LinkStep } from './links-context.ts';
 import type { NodeChanged } from './links-events.ts';
 
-/** A member's trust gate. If the leader can change, it admits former members too: a thief of the leader's key may have removed them. */
+/**
+ * A member's trust gate. If the leader can change, it admits former members too: a thief of the leader's key
+ * may have removed them.
+ */
 function trustOf({ members, version, succession }: Membership): TrustSet {
   const trust = { type: 'trust.set' as const, members, seq: version.seq };
   return succession === undefined ? trust : { ...trust, admitsFormer: true };
@@ -29,7 +35,10 @@ export function followMembers(
   return sending(...revoked, { do: 'endpoint', event: trustOf(membership) });
 }
 
-/** A joining node accepts the invite's leader if the invite says that the leader dials. A healed one accepts the members that it knew. */
+/**
+ * A joining node accepts the invite's leader if the invite says that the leader dials. A healed one accepts
+ * the members that it knew.
+ */
 export function trustInviter({ join }: LinkFacts): LinkStep {
   const members = callersOf(join);
   if (members.length === 0) return nothing;
@@ -66,8 +75,8 @@ export function trustLeader({ membership }: LinkFacts): LinkStep {
 
 // g[impl terms.removed] g[impl removal.still-heard]
 /**
- * A removed node accepts links of its former fellow members and dials them every ten minutes, because one of them
- * may have a newer payload. So may a member that a thief removed before this node.
+ * A removed node accepts links of its former fellow members and dials them every ten minutes, because one of
+ * them may have a newer payload. So may a member that a thief removed before this node.
  */
 export function trustFormerMembers({ formerMembers, membership }: LinkFacts): LinkStep {
   if (formerMembers.length === 0) return nothing;
@@ -76,8 +85,8 @@ export function trustFormerMembers({ formerMembers, membership }: LinkFacts): Li
 
 // g[impl gossip.stopping]
 /**
- * Closes the trust gate of a stopping node with its own close reason. Members that dial now must not conclude that
- * they were removed.
+ * Closes the trust gate of a stopping node with its own close reason. Members that dial now must not conclude
+ * that they were removed.
  */
 export function receiveNobody({ membership }: LinkFacts): LinkStep {
   return setGate({ members: [], seq: membership?.version.seq ?? 0, farewell });

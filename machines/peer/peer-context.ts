@@ -24,7 +24,10 @@ export interface PeerContext extends PeerInput {
   /** The peer's last hello; null before the greeting. */
   readonly hello: HelloMessage | null;
   readonly aborted: AbortReason | null;
-  /** The link closes in a moment. Further `peer.retire` events are ignored: a second timer of the same id would outlive the actor. */
+  /**
+   * The link closes in a moment. Further `peer.retire` events are ignored: a second timer of the same id
+   * would outlive the actor.
+   */
   readonly isRetiring: boolean;
   readonly closing: { readonly code: number; readonly reason: string };
   readonly end: (LinkEnd & { readonly at: string | null }) | null;

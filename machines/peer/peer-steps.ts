@@ -1,6 +1,6 @@
 /**
- * The steps of a peer actor: for each event a pure function from the context and the event to changes of the context
- * and effects. The statechart decides when a step applies. The tree decides about payloads.
+ * The steps of a peer actor: for each event a pure function from the context and the event to changes of the
+ * context and effects. The statechart decides when a step applies. The tree decides about payloads.
  */
 import {
   abortReasonText,
@@ -25,7 +25,10 @@ import type {
   WireClosed,
 } from './peer-events.ts';
 
-/** Checks a hello against this node's grove, leader and protocol version, and against the peer's previous hello. */
+/**
+ * Checks a hello against this node's grove, leader and protocol version, and against the peer's previous
+ * hello.
+ */
 export function judgeTheirHello(context: PeerContext, hello: HelloMessage): HelloVerdict {
   const { ownFingerprint, fingerprint, leaderFingerprint, hello: earlier } = context;
   const groveId = context.groveId ?? groveOf(earlier);
@@ -130,8 +133,8 @@ export function refuseCandidate(_context: PeerContext, { outcome }: CandidateJud
 }
 
 /**
- * Closes the link of a removed member. The tree has already sent the payload that removes it, if the peer could
- * verify it.
+ * Closes the link of a removed member. The tree has already sent the payload that removes it, if the peer
+ * could verify it.
  */
 export function revoke(_context: PeerContext, { version }: PeerRevoke): PeerStep {
   return closingWith(closeCodes.revoked, revokedReason(version.seq));

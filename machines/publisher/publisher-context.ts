@@ -19,7 +19,10 @@ export interface PublisherContext {
   settled: boolean;
   /** Members that reported since the start. */
   heard: readonly string[];
-  /** Members that reported after a crash, in which they may have lost a payload. Their reports count only if no member is missing. */
+  /**
+   * Members that reported after a crash, in which they may have lost a payload. Their reports count only if
+   * no member is missing.
+   */
   recovering: readonly string[];
   /** The newest payload that a member reported. The leader waits for this payload until it is stored here. */
   heardNewest: Claimed | null;
@@ -53,7 +56,10 @@ function hasHeardAll({ members, heard, recovering }: PublisherContext): boolean 
   return reported.length >= members.length - 1;
 }
 
-/** Whether a member reported a newer payload. Publishing before that payload is stored here would sign one `seq` twice: a fork. */
+/**
+ * Whether a member reported a newer payload. Publishing before that payload is stored here would sign one
+ * `seq` twice: a fork.
+ */
 export function isBehind({ current, heardNewest }: PublisherContext): boolean {
   return heardNewest !== null && (current === null || isLater({ hash: '', ...heardNewest }, current));
 }

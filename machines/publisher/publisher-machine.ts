@@ -1,16 +1,18 @@
 /**
  * The leader's publisher turns changes into signed payloads.
  *
- * Members order a leader's payloads by their numbers, so a number that is signed twice gives members different values under one
- * version. A leader cannot tell from its own disk that it was restored from an old backup: only the members know of later payloads.
- * So after a start the publisher holds all changes until members have said which payload they have, and again whenever one claims a
- * newer payload. The wait has a time-out, and an operator can skip it, because the members may be off or may lie.
+ * Members order a leader's payloads by their numbers, so a number that is signed twice gives members
+ * different values under one version. A leader cannot tell from its own disk that it was restored from an old
+ * backup: only the members know of later payloads. So after a start the publisher holds all changes until
+ * members have said which payload they have, and again whenever one claims a newer payload. The wait has a
+ * time-out, and an operator can skip it, because the members may be off or may lie.
  *
- * In a large grove a change can need thousands of wrapped keys, which take seconds. Its draft then pauses after each hundred, and the
- * change returns to the head of the queue. There it can be withdrawn or held like any other, and the node serves its links.
+ * In a large grove a change can need thousands of wrapped keys, which take seconds. Its draft then pauses
+ * after each hundred, and the change returns to the head of the queue. There it can be withdrawn or held like
+ * any other, and the node serves its links.
  *
- * What must always hold: changes are published one at a time, each on top of the last; a payload is on the disk before a byte of it is
- * sent; and a refused change uses no number and no signature.
+ * What must always hold: changes are published one at a time, each on top of the last; a payload is on the
+ * disk before a byte of it is sent; and a refused change uses no number and no signature.
  */
 import { initialPublisherContext, publishRequestOf } from './publisher-context.ts';
 import { publisherSetup } from './publisher-setup.ts';

@@ -1,4 +1,7 @@
-/** The steps of the publisher: pure functions from the context and an event to changes of the context and events for other actors. */
+/**
+ * The steps of the publisher: pure functions from the context and an event to changes of the context and
+ * events for other actors.
+ */
 import {
   isLater,
   isListed,
@@ -62,7 +65,9 @@ export function hear(context: PublisherContext, event: MemberHeard): PublisherSt
 }
 
 // g[impl leader.one-at-a-time]
-/** Ignores late reports about older payloads of our own, because the next draft would use their number again. */
+/**
+ * Ignores late reports about older payloads of our own, because the next draft would use their number again.
+ */
 export function takeCurrentVersion(
   { current }: PublisherContext,
   { membership: { version, members } }: Pick<PublishStored, 'membership'>,

@@ -1,7 +1,10 @@
 /** The events between a join and the links actor. */
 import type { CandidateJudged, PeerAnswered, PeerClosed } from '../peer/peer-events.ts';
 
-/** A dial succeeded: the links actor greets the peer. `address` is an IP address, also where the invite has a name. */
+/**
+ * A dial succeeded: the links actor greets the peer. `address` is an IP address, also where the invite has a
+ * name.
+ */
 export interface JoinReached {
   readonly type: 'join.reached';
   readonly linkId: string;
@@ -22,10 +25,16 @@ export interface ArrivalInput {
   readonly part: 'start' | 'rest';
 }
 
-/** From the join's own `arrival` actor: the payload has begun to arrive, or goes on at the least rate or faster. */
+/**
+ * From the join's own `arrival` actor: the payload has begun to arrive, or goes on at the least rate or
+ * faster.
+ */
 export type LinkReceiving = { readonly type: 'link.receiving' };
 
-/** The invite's leader has dialled this node, and the links actor greets it. Sent only while the join has no link. */
+/**
+ * The invite's leader has dialled this node, and the links actor greets it. Sent only while the join has no
+ * link.
+ */
 export interface JoinDialled {
   readonly type: 'join.dialled';
   readonly linkId: string;

@@ -104,7 +104,10 @@ export function joinRefusal(join: FailedJoin): Refusal {
   return named('not_found', has('timeout', 'unreachable') ? `${nobody}. ${natWaysOut}` : nobody);
 }
 
-/** Whether a member ended the link with `revoked`, or sent a version that does not list this node, after the version `listedSeq`. */
+/**
+ * Whether a member ended the link with `revoked`, or sent a version that does not list this node, after the
+ * version `listedSeq`.
+ */
 export function failedAsRemoved({ details }: Refusal, listedSeq: number): boolean {
   const { failures = [] } = (details ?? {}) as { readonly failures?: readonly JoinFailure[] };
   return failures.some(

@@ -1,6 +1,7 @@
 /**
- * One join: it tries the addresses of an invite until one of them sends a payload that makes the node a member. The
- * supervisor then leaves `joining`, which stops this machine. So its only output is the reason for a failure.
+ * One join: it tries the addresses of an invite until one of them sends a payload that makes the node a
+ * member. The supervisor then leaves `joining`, which stops this machine. So its only output is the reason
+ * for a failure.
  */
 import { assign, enqueueActions, or, sendTo, setup, stateIn } from 'xstate';
 import { joinRetriesMax } from '../../src/node/protocol/index.ts';
@@ -26,7 +27,10 @@ export interface JoinInput {
   readonly targets: JoinRequest['targets'];
   /** The leader is dialling this node, and has not connected yet. */
   readonly leaderDials?: boolean;
-  /** For a healed member, which waits for no new invitation: an address that refuses the join is not dialled again. */
+  /**
+   * For a healed member, which waits for no new invitation: an address that refuses the join is not dialled
+   * again.
+   */
   readonly asksOnce?: boolean;
 }
 
@@ -203,7 +207,10 @@ function hasEarlyRefusal({ targets, failures, leaderFingerprint }: JoinContext):
   });
 }
 
-/** The first failure of a link is the cause. The close of the link is only its consequence, and is not recorded. */
+/**
+ * The first failure of a link is the cause. The close of the link is only its consequence, and is not
+ * recorded.
+ */
 function failLink(
   { link, failures }: JoinContext,
   failure: Omit<JoinFailure, 'address'>,

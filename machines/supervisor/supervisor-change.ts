@@ -1,6 +1,7 @@
 /**
- * The supervisor's steps in a change of groves. The node leaves its grove, which the store keeps, and joins or founds the next
- * one. If that fails, it returns to the kept grove. The operator gets one answer, when the node is in either grove.
+ * The supervisor's steps in a change of groves. The node leaves its grove, which the store keeps, and joins
+ * or founds the next one. If that fails, it returns to the kept grove. The operator gets one answer, when the
+ * node is in either grove.
  */
 
 import { nothing } from '../step.ts';
@@ -18,7 +19,10 @@ export function changeOf({ changing }: SupervisorContext): GroveChange {
 }
 
 // g[impl membership.instead]
-/** A step that answers the request for the next grove ends the change. If it refuses, the answer waits for the return. */
+/**
+ * A step that answers the request for the next grove ends the change. If it refuses, the answer waits for the
+ * return.
+ */
 export function withChangeOfGroves({ changing }: SupervisorContext, step: SupervisorStep): SupervisorStep {
   if (changing == null || 'changing' in step.changes) return step;
   const answerIn = (effect: SupervisorEffect) =>

@@ -1,10 +1,12 @@
 /**
- * The children that other layers add to the supervisor. It knows their names and terms, and nothing of their work.
+ * The children that other layers add to the supervisor. It knows their names and terms, and nothing of their
+ * work.
  *
- * A vital child is replaced at once, like a service, and its failure counts against the node's restarts. A node publishes and applies
- * versions without the others, so their failures do not count. Without that bound, one that throws at its start would be replaced in an
- * endless loop. So each has its own count of failures in a row, and its replacement waits for a pause that doubles with that count. A
- * replacement that works for `restartForgiven` clears the count. Such a child has at most one timer, and neither runs while the node has
+ * A vital child is replaced at once, like a service, and its failure counts against the node's restarts. A
+ * node publishes and applies versions without the others, so their failures do not count. Without that bound,
+ * one that throws at its start would be replaced in an endless loop. So each has its own count of failures in
+ * a row, and its replacement waits for a pause that doubles with that count. A replacement that works for
+ * `restartForgiven` clears the count. Such a child has at most one timer, and neither runs while the node has
  * given up.
  */
 import { backOffMs, errorClass, errorText } from '../../src/node/protocol/index.ts';

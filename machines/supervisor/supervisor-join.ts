@@ -1,4 +1,7 @@
-/** The supervisor's part of a join: its beginning, and the operator's answer. A member learns addresses from an invite. */
+/**
+ * The supervisor's part of a join: its beginning, and the operator's answer. A member learns addresses from
+ * an invite.
+ */
 import { isListed, type MembershipSummary } from '../../src/node/protocol/index.ts';
 import type { Refusal } from '../../src/node/protocol/types.ts';
 import { configuredRows } from '../dial/dial-context.ts';
@@ -29,7 +32,8 @@ export function joinInput({ join }: SupervisorContext): JoinInput {
   const { pin, targets, callers } = join;
   const isRejoin = callers !== undefined;
   const input = { leaderFingerprint: pin.leaderFingerprint, targets, ...(isRejoin && { asksOnce: true }) };
-  // A healed member may know no address. Its join must not fail as it begins, which would close the link of a member that has dialled.
+  // A healed member may know no address. Its join must not fail as it begins, which would close the link of a
+  // member that has dialled.
   return join.leaderDials === true || targets.length === 0 ? { ...input, leaderDials: true } : input;
 }
 
@@ -47,7 +51,8 @@ export function settleJoined(context: SupervisorContext, { membership }: Payload
         event: { type: 'grove.peer-connected', fp, direction, address },
       }),
     );
-  // Subscribe the dial loop again: it did not know the members when the join's link opened, and so missed that link.
+  // Subscribe the dial loop again: it did not know the members when the join's link opened, and so missed
+  // that link.
   const up: SupervisorEffect[] = [{ do: 'tell-links' }, ...connected, subscribe('dialLoop')];
   // Keep the invite's addresses in the address book for later dials.
   const rows = configuredRows(join.targets);
@@ -62,7 +67,10 @@ export function settleJoined(context: SupervisorContext, { membership }: Payload
   };
 }
 
-/** Every address has failed, or the join timed out. If the store cannot be written, reports that as the likelier cause. */
+/**
+ * Every address has failed, or the join timed out. If the store cannot be written, reports that as the
+ * likelier cause.
+ */
 export function failJoin(context: SupervisorContext, refusal: Refusal): SupervisorStep {
   const { degraded } = context;
   if (degraded === null) return giveUpJoin(context, refusal);
@@ -104,7 +112,10 @@ export function isOwnGrove({ membership }: SupervisorContext, { pin }: JoinReque
 }
 
 // g[impl dial.told]
-/** The addresses go into the address book and to the disk, and members without a link are dialled there at once. */
+/**
+ * The addresses go into the address book and to the disk, and members without a link are dialled there at
+ * once.
+ */
 export function learnAddresses(
   context: SupervisorContext,
   event: JoinRequest | AddressesLearn,

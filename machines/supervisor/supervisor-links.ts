@@ -1,4 +1,7 @@
-/** The supervisor and the network: events of the links actor, the members that the dial loop may dial, and the address book. */
+/**
+ * The supervisor and the network: events of the links actor, the members that the dial loop may dial, and the
+ * address book.
+ */
 import type { SavedRow } from '../../src/node/protocol/dialling/book.ts';
 import { isListed, revocationReportsMin } from '../../src/node/protocol/index.ts';
 import type { BookSave, MembersChanged } from '../dial/dial-events.ts';
@@ -13,7 +16,9 @@ export function greetedPeerCount({ links }: SupervisorContext): number {
   return new Set(greeted.map(({ fingerprint }) => fingerprint)).size;
 }
 
-/** Updates the supervisor's copy of the links actor's state, and passes that actor's events on to operators. */
+/**
+ * Updates the supervisor's copy of the links actor's state, and passes that actor's events on to operators.
+ */
 export function noteLinks(context: SupervisorContext, event: LinksChanged): SupervisorStep {
   const { join, ...changes } = event.changes;
   const isRunning = join != null && join.requestId === context.join?.requestId;
@@ -71,8 +76,8 @@ export function restDialling(_context: SupervisorContext): SupervisorStep {
 
 // g[impl membership.return]
 /**
- * A revoked node that remembers no former members dials only the leader, because the leader always knows a new invitation. The pauses
- * between its dials grow with each refusal.
+ * A revoked node that remembers no former members dials only the leader, because the leader always knows a
+ * new invitation. The pauses between its dials grow with each refusal.
  */
 export function dialLeader(context: SupervisorContext): SupervisorStep {
   const members = membersToDial(context);
@@ -86,8 +91,8 @@ export function membersChangedOf({ members, role }: Membership): MembersChanged 
 }
 
 /**
- * Makes the applier drop its waiting payloads. The node keeps the stored payload, because only a newer payload can end
- * the revocation.
+ * Makes the applier drop its waiting payloads. The node keeps the stored payload, because only a newer
+ * payload can end the revocation.
  */
 export function restApplier({ membership }: SupervisorContext): SupervisorStep {
   const lost: SupervisorEffect = { do: 'applier', event: { type: 'membership.lost' } };
@@ -95,7 +100,9 @@ export function restApplier({ membership }: SupervisorContext): SupervisorStep {
   return sending(lost, { do: 'applier', event: { type: 'membership.changed', membership } });
 }
 
-/** Sends address-book rows to the store writer, and keeps each member's latest row for a restarted dial loop. */
+/**
+ * Sends address-book rows to the store writer, and keeps each member's latest row for a restarted dial loop.
+ */
 export function storeBookRows(
   { book, membership, formerMembers }: SupervisorContext,
   event: BookSave,
@@ -110,7 +117,9 @@ export function storeBookRows(
 
 const formerRowsMax = 64;
 
-/** The rows of current members, and those of the former members that were met last: they may be invited again. */
+/**
+ * The rows of current members, and those of the former members that were met last: they may be invited again.
+ */
 export function boundedBook(
   rows: readonly SavedRow[],
   membership: Membership | null,

@@ -1,5 +1,6 @@
 /**
- * The supervisor and payloads: what follows from a new current payload, and which events operators receive about it.
+ * The supervisor and payloads: what follows from a new current payload, and which events operators receive
+ * about it.
  */
 import {
   abortReasonText,
@@ -46,7 +47,10 @@ function received(peer_fp: string, seq: number): SupervisorEffect {
   return { do: 'emit', event: { type: 'grove.payload-received', peer_fp, seq } };
 }
 
-/** Takes a stored payload from a peer into the context, and updates the tree, the links actor, the dial loop and the publisher. */
+/**
+ * Takes a stored payload from a peer into the context, and updates the tree, the links actor, the dial loop
+ * and the publisher.
+ */
 export function takeApplied(context: SupervisorContext, event: PayloadApplied): SupervisorStep {
   const { membership, revokesUs } = event;
   // g[impl terms.removed]
@@ -63,7 +67,8 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
     do: 'publisher',
     event: { type: 'membership.changed', membership },
   };
-  // The links actor drops outdated reports of removal too, but the supervisor needs the result now to choose its next state.
+  // The links actor drops outdated reports of removal too, but the supervisor needs the result now to choose
+  // its next state.
   return {
     changes: { revocationReporters: removalReportersAfter(context, membership), ...taken },
     effects: [...reports, ...spread(context, event), toPublisher],
@@ -80,12 +85,17 @@ function reportTaken(context: SupervisorContext, event: PayloadApplied): readonl
   return receipt.concat(reportApplied(event, null), reportReplaced(context, event));
 }
 
-/** The members that a removed node keeps asking for a newer payload: those of the last payload that listed the node. */
+/**
+ * The members that a removed node keeps asking for a newer payload: those of the last payload that listed the
+ * node.
+ */
 function formerMembersOf({ membership, revoked, formerMembers }: SupervisorContext): readonly string[] {
   return revoked ? formerMembers : (membership?.members ?? []);
 }
 
-/** Takes the leader's own new payload into the context. The publisher has stored it and handed it to the tree. */
+/**
+ * Takes the leader's own new payload into the context. The publisher has stored it and handed it to the tree.
+ */
 export function takePublished(context: SupervisorContext, event: PayloadPublished): SupervisorStep {
   const { membership, actor } = event;
   return {
@@ -115,7 +125,10 @@ function bookAfter(
 }
 
 // g[impl membership.trust]
-/** Removed members get their notice first, then the trust gate closes, then the remaining peers learn of the new payload. */
+/**
+ * Removed members get their notice first, then the trust gate closes, then the remaining peers learn of the
+ * new payload.
+ */
 function spread(context: SupervisorContext, event: PayloadApplied | PayloadPublished): SupervisorEffect[] {
   const { membership, membersAdded, membersRemoved } = event;
   const { version, role } = membership;
@@ -140,7 +153,10 @@ function spread(context: SupervisorContext, event: PayloadApplied | PayloadPubli
 }
 
 // g[impl removal.sent-nothing-else]
-/** Only the very next version is sent to a removed member: after a gap, the payload may have values set after the removal. */
+/**
+ * Only the very next version is sent to a removed member: after a gap, the payload may have values set after
+ * the removal.
+ */
 function followsDirectly(
   { membership }: SupervisorContext,
   event: PayloadApplied | PayloadPublished,
@@ -149,7 +165,10 @@ function followsDirectly(
 }
 
 // g[impl membership.return]
-/** A member that was removed and is invited again waits up to minutes between its dials, so the leader dials it. */
+/**
+ * A member that was removed and is invited again waits up to minutes between its dials, so the leader dials
+ * it.
+ */
 function fetchBack({ book }: SupervisorContext, event: PayloadPublished): SupervisorEffect[] {
   const { membersAdded, membership } = event;
   const rows = book.filter(({ fingerprint }) => membersAdded.includes(fingerprint));
@@ -285,8 +304,8 @@ export function acceptJump(_context: SupervisorContext, event: JumpAccept): Supe
 }
 
 /**
- * Answers the operator who accepted a parked payload. If the payload could not be stored at first, the answer was
- * already sent.
+ * Answers the operator who accepted a parked payload. If the payload could not be stored at first, the answer
+ * was already sent.
  */
 export function settleJump(context: SupervisorContext, { requestId, refusal }: JumpSettled): SupervisorStep {
   if (context.accepting !== requestId) return nothing;

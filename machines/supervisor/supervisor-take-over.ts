@@ -1,4 +1,7 @@
-/** The supervisor and a takeover by this node: when it is refused, and how the node waits for members before it publishes. */
+/**
+ * The supervisor and a takeover by this node: when it is refused, and how the node waits for members before
+ * it publishes.
+ */
 import type { Refusal } from '../../src/node/protocol/types.ts';
 import type { Membership, Publish } from '../events.ts';
 import { sending, together } from '../step.ts';
@@ -15,13 +18,19 @@ export function isTakeOver(event: SupervisorEvent): event is Publish {
   return event.type === 'publish' && event.change.kind === 'take-over';
 }
 
-/** With the recovery key or `--although-removed`, a takeover does not wait for members and ignores reports of this node's removal. */
+/**
+ * With the recovery key or `--although-removed`, a takeover does not wait for members and ignores reports of
+ * this node's removal.
+ */
 export function overridesMembers({ change }: Pick<Publish, 'change'>): boolean {
   return change.kind === 'take-over' && (change.recovery !== undefined || change.althoughRemoved === true);
 }
 
 // g[impl removal.no-take-over]
-/** One member's report of the removal is enough: the operator can override it, and a wrong takeover undoes later changes. */
+/**
+ * One member's report of the removal is enough: the operator can override it, and a wrong takeover undoes
+ * later changes.
+ */
 export function knowsOfRemoval({ revoked, revocationReporters }: SupervisorContext): boolean {
   return revoked || revocationReporters.length > 0;
 }
@@ -66,7 +75,10 @@ export function answersTakeOver({ publishing }: SupervisorContext, event: Superv
 }
 
 // g[impl removal.no-take-over]
-/** Refuses the takeover and the changes behind it, because the node learnt of its removal while it waited for members. */
+/**
+ * Refuses the takeover and the changes behind it, because the node learnt of its removal while it waited for
+ * members.
+ */
 export function refuseAsRemoved({ publishing }: SupervisorContext): SupervisorStep {
   const effects = publishing.map((requestId) => settle(requestId, { ok: false, reason: removedRefusal }));
   return { changes: { publishing: [] }, effects };
@@ -84,7 +96,9 @@ export function isNext(membership: Membership | null, ownFingerprint: string): b
 }
 
 // g[impl terms.hand-over]
-/** Takes over a grove that was handed to this node. It first waits for members like a leader after a start. */
+/**
+ * Takes over a grove that was handed to this node. It first waits for members like a leader after a start.
+ */
 export function takeHandedOver(context: SupervisorContext): SupervisorStep {
   const event: Publish = {
     type: 'publish',

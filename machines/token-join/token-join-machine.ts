@@ -1,9 +1,10 @@
 /**
  * Makes a node that is in no grove a member, with the enrolment token of its option `join`.
  *
- * The node asks until it is a member, also after a refusal: an operator may still invite it, and nobody may be there to start it
- * again. Each try begins by reading the token, because its file may have a new one by now, and an operator may have made the node a
- * member meanwhile. The token is a secret, so it stays with the provided actions and actors, and is in no context and no event.
+ * The node asks until it is a member, also after a refusal: an operator may still invite it, and nobody may
+ * be there to start it again. Each try begins by reading the token, because its file may have a new one by
+ * now, and an operator may have made the node a member meanwhile. The token is a secret, so it stays with the
+ * provided actions and actors, and is in no context and no event.
  */
 
 import { setup } from 'xstate';
@@ -46,7 +47,9 @@ export interface TokenWarning {
   readonly pauseMs: number;
 }
 
-/** An operator who watches a machine start admits it within the first hour. Later the machine spares its line. */
+/**
+ * An operator who watches a machine start admits it within the first hour. Later the machine spares its line.
+ */
 const eagerRefusalsMax = 60;
 
 const base = setup({

@@ -1,9 +1,10 @@
 /**
  * Places for the charts that must fit a laptop's screen with the words on their arrows.
  *
- * An automatic layout of the supervisor is more than twice as wide as the screen. So these tables say where each state stands and
- * where each arrow runs, in pixels. States, arrows and words still come from the machine: when it has a state or an arrow that its
- * table lacks, the chart is laid out automatically, and `test/inspector/charts.test.ts` fails.
+ * An automatic layout of the supervisor is more than twice as wide as the screen. So these tables say where
+ * each state stands and where each arrow runs, in pixels. States, arrows and words still come from the
+ * machine: when it has a state or an arrow that its table lacks, the chart is laid out automatically, and
+ * `test/inspector/charts.test.ts` fails.
  */
 
 interface Arrangement {
@@ -13,13 +14,21 @@ interface Arrangement {
   };
   /** The centres of the marks `initial:PATH` and `any:PATH`. */
   readonly marks: { readonly [id: string]: readonly [x: number, y: number] };
-  /** By `FROM → TO`, as `x,y` of each corner. The label is centred on the segment marked with `|`, or else on the first segment. */
+  /**
+   * By `FROM → TO`, as `x,y` of each corner. The label is centred on the segment marked with `|`, or else on
+   * the first segment.
+   */
   readonly arrows: { readonly [ends: string]: string };
-  /** The states that the machine passes when all goes well, in order. They and the arrows between them are drawn bold. */
+  /**
+   * The states that the machine passes when all goes well, in order. They and the arrows between them are
+   * drawn bold.
+   */
   readonly mainWay?: readonly string[];
 }
 
-/** `deciding` is in the middle: the states without a grove are on its left, and those with one on its right. */
+/**
+ * `deciding` is in the middle: the states without a grove are on its left, and those with one on its right.
+ */
 const supervisor: Arrangement = {
   states: {
     '': [0, 0, 1026, 662],
@@ -151,7 +160,10 @@ const dialLoop: Arrangement = {
   },
 };
 
-/** The main way is the top row. Undoing is below it, a trial to the right of that, and what may happen in any phase at the right edge. */
+/**
+ * The main way is the top row. Undoing is below it, a trial to the right of that, and what may happen in any
+ * phase at the right edge.
+ */
 const app: Arrangement = {
   mainWay: ['settled', 'changing', 'probation', 'settled'],
   states: {
@@ -202,7 +214,10 @@ const app: Arrangement = {
   },
 };
 
-/** A candidate goes from `idle` on the left to `verifying` on the right, and returns through one of the states between them. */
+/**
+ * A candidate goes from `idle` on the left to `verifying` on the right, and returns through one of the states
+ * between them.
+ */
 const applier: Arrangement = {
   mainWay: ['idle', 'verifying', 'storing', 'idle'],
   states: {

@@ -1,4 +1,7 @@
-/** What the build knows of a statechart beyond the page's data: its description, and the words and ends of its arrows. */
+/**
+ * What the build knows of a statechart beyond the page's data: its description, and the words and ends of its
+ * arrows.
+ */
 import type {
   PageChart,
   PageDrawing,

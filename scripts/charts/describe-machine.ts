@@ -1,4 +1,7 @@
-/** Reads a machine's definition into plain data: its states, and every transition with guard, actions and delay. */
+/**
+ * Reads a machine's definition into plain data: its states, and every transition with guard, actions and
+ * delay.
+ */
 
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
 import { spanText } from '../../src/support/text/index.ts';

@@ -1,4 +1,7 @@
-/** A chart as one SVG document that needs nothing else: for documents and terminals. The page draws the same data live. */
+/**
+ * A chart as one SVG document that needs nothing else: for documents and terminals. The page draws the same
+ * data live.
+ */
 import {
   type ChartLine,
   type DrawnMark,

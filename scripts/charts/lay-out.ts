@@ -1,4 +1,7 @@
-/** Places a described machine on a plane: sizes from the text, positions and routes from ELK, which the caller brings. */
+/**
+ * Places a described machine on a plane: sizes from the text, positions and routes from ELK, which the caller
+ * brings.
+ */
 import type { ELK, ElkExtendedEdge, ElkNode, LayoutOptions } from 'elkjs';
 import {
   anyHeight,
@@ -73,7 +76,10 @@ function withFansFolded(bundles: readonly Bundle[], { states }: ChartState): rea
   });
 }
 
-/** Marks the arrows along `way`. Where the way takes a transition that every state has, that one is also drawn from the way's state. */
+/**
+ * Marks the arrows along `way`. Where the way takes a transition that every state has, that one is also drawn
+ * from the way's state.
+ */
 function withMainWay(bundles: readonly Bundle[], way: readonly string[]): readonly Bundle[] {
   const between = (among: readonly Bundle[], from: string, to: string) =>
     among.find((one) => one.from === from && one.to === to);
@@ -120,7 +126,10 @@ export function forPage({ delays: _delays, ...chart }: Chart): PageChart {
   };
 }
 
-/** Transitions with the same source and target. Both are the path of a state, or `any:` and the path of a level. */
+/**
+ * Transitions with the same source and target. Both are the path of a state, or `any:` and the path of a
+ * level.
+ */
 interface Bundle {
   readonly from: string;
   readonly to: string;
@@ -197,7 +206,10 @@ async function draw(
   };
 }
 
-/** A self-contained level starts its own transitions at a mark inside it, so that arrows never cross their own source. */
+/**
+ * A self-contained level starts its own transitions at a mark inside it, so that arrows never cross their own
+ * source.
+ */
 function startOf(source: string, target: string): string {
   const within = source === '' || target === source || target.startsWith(`${source}.`);
   return within && target !== source ? `any:${source}` : source;

@@ -1,4 +1,7 @@
-/** The undo and the repair of packages, and a vendor's repository. The leader's nginx is the mirror and the vendor. */
+/**
+ * The undo and the repair of packages, and a vendor's repository. The leader's nginx is the mirror and the
+ * vendor.
+ */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync } from 'node:fs';

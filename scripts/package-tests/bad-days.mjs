@@ -1,4 +1,7 @@
-/** A signing key is replaced while one site is off and another is set up, and the upgrade of the leader goes back. */
+/**
+ * A signing key is replaced while one site is off and another is set up, and the upgrade of the leader goes
+ * back.
+ */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Grove upgrades itself from a package that travels through the grove: on a site behind NAT, and on the leader. */
+/**
+ * Grove upgrades itself from a package that travels through the grove: on a site behind NAT, and on the
+ * leader.
+ */
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';

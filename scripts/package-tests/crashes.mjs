@@ -1,4 +1,7 @@
-/** The services of the recipes behind nginx come back after a crash. The parts `recipes`, `lists` and `restore` kill the other recipes'. */
+/**
+ * The services of the recipes behind nginx come back after a crash. The parts `recipes`, `lists` and
+ * `restore` kill the other recipes'.
+ */
 import assert from 'node:assert/strict';
 import { setUpReader } from './deploying.mjs';
 import { serveRepository } from './going-live.mjs';

@@ -1,4 +1,7 @@
-/** `packages`, `enable`, `confirm.http` and `diagnose: true` with real apt and systemd. The leader's nginx is the mirror and the proxy. */
+/**
+ * `packages`, `enable`, `confirm.http` and `diagnose: true` with real apt and systemd. The leader's nginx is
+ * the mirror and the proxy.
+ */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';

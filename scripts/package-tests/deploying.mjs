@@ -1,4 +1,7 @@
-/** Runs docs/deploying.md and the README's first two commands as they stand. A user on the leader's machine stands for the reader's computer. */
+/**
+ * Runs docs/deploying.md and the README's first two commands as they stand. A user on the leader's machine
+ * stands for the reader's computer.
+ */
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** The recipes that carry files, on their bad days. The leader and the site are behind two NATs, and no web server has the files. */
+/**
+ * The recipes that carry files, on their bad days. The leader and the site are behind two NATs, and no web
+ * server has the files.
+ */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync, watch } from 'node:fs';
@@ -162,7 +165,8 @@ async function tryTakeover(fleet) {
 }
 
 /**
- * Waits until nginx on the site has this first page. The site then has exactly the signed files, and the leader calls it up to date.
+ * Waits until nginx on the site has this first page. The site then has exactly the signed files, and the
+ * leader calls it up to date.
  *
  * @param {Fleet} fleet
  * @param {string} page

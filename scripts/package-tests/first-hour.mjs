@@ -1,6 +1,7 @@
 /**
- * A new user's first hour: docs/tutorial.md, docs/deploying.md and docs/web-apps.md in a row, on the same machines and in one directory.
- * The user types at a terminal, so the test reads what the user would read. Pebble and BIND run on the laptop.
+ * A new user's first hour: docs/tutorial.md, docs/deploying.md and docs/web-apps.md in a row, on the same
+ * machines and in one directory. The user types at a terminal, so the test reads what the user would read.
+ * Pebble and BIND run on the laptop.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,6 +1,7 @@
 /**
- * Runs the steps of docs/web-apps.md as they stand, with a key of the role publish. Pebble is the certificate authority, and BIND the
- * DNS provider. Both run on the leader's machine. A visitor who trusts only Pebble's root judges the sites.
+ * Runs the steps of docs/web-apps.md as they stand, with a key of the role publish. Pebble is the certificate
+ * authority, and BIND the DNS provider. Both run on the leader's machine. A visitor who trusts only Pebble's
+ * root judges the sites.
  */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
@@ -121,7 +122,10 @@ function filesOf(member) {
   return `${home}/.lego/certificates/_.${member.name}.example.org`;
 }
 
-/** Waits until the site serves the app with the certificate that lego has now. @param {Reader} reader @param {Machine} member */
+/**
+ * Waits until the site serves the app with the certificate that lego has now. @param {Reader} reader @param
+ * {Machine} member
+ */
 export async function servesNewest({ computer }, member) {
   const name = `forum.${member.name}.example.org`;
   const { fingerprint } = new X509Certificate(computer.read(`${filesOf(member)}.crt`));

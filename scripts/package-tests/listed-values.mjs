@@ -1,4 +1,7 @@
-/** The recipes for an exporter and for users: checked without a node, signed, and given a broken version on trial. */
+/**
+ * The recipes for an exporter and for users: checked without a node, signed, and given a broken version on
+ * trial.
+ */
 import assert from 'node:assert/strict';
 import { say } from './machines.mjs';
 import { copyRecipe, crash, foundGrove } from './recipes.mjs';
@@ -66,8 +69,8 @@ async function tryExporter(leader, sites) {
 }
 
 /**
- * The machines reach no other network, so a small server with the exporter's port and metric stands in for each release.
- * The version `broken` ends at once.
+ * The machines reach no other network, so a small server with the exporter's port and metric stands in for
+ * each release. The version `broken` ends at once.
  *
  * @param {Machine} machine
  * @param {string} version
@@ -87,7 +90,8 @@ export function writeExporter(machine, version) {
  * @param {readonly Machine[]} sites
  */
 async function tryUsers(leader, sites) {
-  // Most logins below are meant to fail, for which the sshd of Debian 13 would lock the leader out. That of Debian 12 lacks the option.
+  // Most logins below are meant to fail, for which the sshd of Debian 13 would lock the leader out. That of
+  // Debian 12 lacks the option.
   const exempt = `PerSourcePenaltyExemptList=${leader.address}`;
   for (const machine of sites)
     await machine.run(`if sshd -t -o ${exempt}; then echo ${exempt} >/etc/ssh/sshd_config.d/exempt.conf; fi`);

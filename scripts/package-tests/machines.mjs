@@ -1,6 +1,7 @@
 /**
- * Machines for the tests of the packages: each boots systemd with `systemd-nspawn` from a Debian of its own, in a network
- * namespace on one bridge. The caller has its own network and mounts, so nothing reaches another machine.
+ * Machines for the tests of the packages: each boots systemd with `systemd-nspawn` from a Debian of its own,
+ * in a network namespace on one bridge. The caller has its own network and mounts, so nothing reaches another
+ * machine.
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
@@ -110,8 +111,8 @@ export class Site {
   }
 
   /**
-   * Gives the machine that will be booted under this name a disk that a test can fill: an ext4 with its default options.
-   * Returns the file with its blocks.
+   * Gives the machine that will be booted under this name a disk that a test can fill: an ext4 with its
+   * default options. Returns the file with its blocks.
    *
    * @param {string} name
    */
@@ -275,7 +276,10 @@ export class Machine {
     await this.boot();
   }
 
-  /** Boots the machine again once it has rebooted by itself, at which `systemd-nspawn --keep-unit` ends with 133. */
+  /**
+   * Boots the machine again once it has rebooted by itself, at which `systemd-nspawn --keep-unit` ends with
+   * 133.
+   */
   async followReboot() {
     await until(`${this.name} reboots`, async () => this.#nspawn?.exitCode === 133, commandMsMax / 2);
     await this.cutPower();

@@ -1,4 +1,6 @@
-/** The recipes that can cut a member off: each gets a bad first value, a good one, and a bad one after that. */
+/**
+ * The recipes that can cut a member off: each gets a bad first value, a good one, and a bad one after that.
+ */
 import assert from 'node:assert/strict';
 import { say, until } from './machines.mjs';
 import { bootPair, copyRecipe } from './recipes.mjs';
@@ -105,7 +107,8 @@ export async function tryFullDisk(site, image) {
     await cure(pair, `grove-net ${good}`);
     await leader.run(`seedling-ctl grove param set ${cutting}`);
     await member.shows('seedling-ctl apps list', /probation/);
-    // The reboot ends the link that the stateful firewall let through. The log moves into memory, where it can still be written.
+    // The reboot ends the link that the stateful firewall let through. The log moves into memory, where it
+    // can still be written.
     await member.reboot();
     await member.run('journalctl --relinquish-var');
     await fillDisk(member, '/filler');
@@ -178,7 +181,8 @@ function betweenTries(look, expected) {
 }
 
 /**
- * Publishes a good value, and waits until the member runs it. A further try of the bad value may cut the member off meanwhile.
+ * Publishes a good value, and waits until the member runs it. A further try of the bad value may cut the
+ * member off meanwhile.
  *
  * @param {Pair} pair
  * @param {string} words of `grove param set`

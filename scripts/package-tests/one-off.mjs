@@ -1,4 +1,7 @@
-/** The recipe one-off, judged by the lines that its commands append to the service's data. And the names that a new service refuses. */
+/**
+ * The recipe one-off, judged by the lines that its commands append to the service's data. And the names that
+ * a new service refuses.
+ */
 import assert from 'node:assert/strict';
 import { setUpReader } from './deploying.mjs';
 import { serveRepository } from './going-live.mjs';

@@ -1,4 +1,7 @@
-/** A leader and a site behind two NATs, with a hub between them: services are diagnosed and restarted from the leader. */
+/**
+ * A leader and a site behind two NATs, with a hub between them: services are diagnosed and restarted from the
+ * leader.
+ */
 import assert from 'node:assert/strict';
 import { Router, say } from './machines.mjs';
 import { openPage } from './open-page.mjs';

@@ -1,6 +1,6 @@
 /**
- * The recipe for PostgreSQL and a client of it, which follow one password. The client logs in four times a second and notes each
- * outcome, so its own record says for how long it was locked out.
+ * The recipe for PostgreSQL and a client of it, which follow one password. The client logs in four times a
+ * second and notes each outcome, so its own record says for how long it was locked out.
  */
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
@@ -99,7 +99,8 @@ export async function tryOrder(site, image, repository) {
       .map((line) => line.split(' '));
 
   /**
-   * Runs the steps, waits for a login of this release of the client, and says for how long logins have failed.
+   * Runs the steps, waits for a login of this release of the client, and says for how long logins have
+   * failed.
    *
    * @param {string} title @param {string} release @param {() => Promise<unknown>} steps
    */

@@ -1,4 +1,7 @@
-/** The code blocks of a page, for tests that run them in order. The first line of a block is a comment that says where it belongs. */
+/**
+ * The code blocks of a page, for tests that run them in order. The first line of a block is a comment that
+ * says where it belongs.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 

@@ -1,4 +1,7 @@
-/** A service whose file has a password, for tests of upgrades. Every user could read the file before Grove first wrote it. */
+/**
+ * A service whose file has a password, for tests of upgrades. Every user could read the file before Grove
+ * first wrote it.
+ */
 import assert from 'node:assert/strict';
 import { released } from '../releases.mjs';
 

@@ -41,7 +41,8 @@ export async function tryReadme(site, image) {
   await laptop.type(`${trustLeader}rm site/index.html\n${deploy}`, 4);
   await shop.shows('curl -fsS http://127.0.0.1/', /^Open$/);
 
-  // The parts `real` and `tutorial` run the first two of these blocks, and `npm run test:npm-package` the others.
+  // The parts `real` and `tutorial` run the first two of these blocks, and `npm run test:npm-package` the
+  // others.
   page.take('on your computer, for a first app');
   page.take('on the leader');
   page.take('in a clone, to start two nodes');

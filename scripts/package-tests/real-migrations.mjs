@@ -1,6 +1,7 @@
 /**
- * A Django service and a Knex service with accounts of their own. Release N adds the column `cN` to their table, and writes into it.
- * Like real frameworks, they fall back to a development database unless the environment names another.
+ * A Django service and a Knex service with accounts of their own. Release N adds the column `cN` to their
+ * table, and writes into it. Like real frameworks, they fall back to a development database unless the
+ * environment names another.
  */
 import assert from 'node:assert/strict';
 import { PageBlocks } from './page-blocks.mjs';
@@ -8,7 +9,8 @@ import { service } from './real-programs.mjs';
 import { save } from './tutorial.mjs';
 
 /**
- * The service reads the file `release` at its start. It stores a row for each POST, and answers with its release and the number of rows.
+ * The service reads the file `release` at its start. It stores a row for each POST, and answers with its
+ * release and the number of rows.
  *
  * @typedef {object} Program
  * @property {string} app
@@ -184,7 +186,8 @@ export async function tryMigrations({ leader, type }, site, program) {
 }
 
 /**
- * Follows the guide's advice for an empty directory, old chunks and a worker. The worker notes the release with which it has started.
+ * Follows the guide's advice for an empty directory, old chunks and a worker. The worker notes the release
+ * with which it has started.
  *
  * @param {Program} program
  */

@@ -1,4 +1,7 @@
-/** A PHP wiki and a Python service, each through a first release, a write, a second release, a bad one and its undo. */
+/**
+ * A PHP wiki and a Python service, each through a first release, a write, a second release, a bad one and its
+ * undo.
+ */
 import assert from 'node:assert/strict';
 import { save } from './tutorial.mjs';
 
@@ -6,7 +9,8 @@ import { save } from './tutorial.mjs';
 /** @typedef {import('./deploying.mjs').Reader} Reader */
 
 /**
- * Each script runs on the reader's computer, but `write` and `ask` run on the site. `ask` prints the release and the stored text.
+ * Each script runs on the reader's computer, but `write` and `ask` run on the site. `ask` prints the release
+ * and the stored text.
  *
  * @typedef {object} Program
  * @property {string} app

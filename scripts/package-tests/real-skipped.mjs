@@ -1,4 +1,7 @@
-/** A site is off during release 2 of a Knex service, takes release 3, and goes back to 2, whose Knex refuses the newer database. */
+/**
+ * A site is off during release 2 of a Knex service, takes release 3, and goes back to 2, whose Knex refuses
+ * the newer database.
+ */
 import assert from 'node:assert/strict';
 import { copyModules } from './deploying.mjs';
 import { knex } from './real-migrations.mjs';

@@ -1,4 +1,7 @@
-/** Software from Debian and npm, deployed as its tools leave it. Each service is asked what it runs and what it has stored. */
+/**
+ * Software from Debian and npm, deployed as its tools leave it. Each service is asked what it runs and what
+ * it has stored.
+ */
 import { execFileSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Applies each recipe as it stands in docs/recipes, with the params in its first lines, and asks the service itself. */
+/**
+ * Applies each recipe as it stands in docs/recipes, with the params in its first lines, and asks the service
+ * itself.
+ */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, rmSync } from 'node:fs';
@@ -47,7 +50,8 @@ export function readRecipe(name) {
 }
 
 /**
- * Copies a recipe into `/root`, and returns the commands that set the params of its first lines, and one that makes it a local app.
+ * Copies a recipe into `/root`, and returns the commands that set the params of its first lines, and one that
+ * makes it a local app.
  *
  * @param {Machine} machine
  * @param {string} name
@@ -62,7 +66,8 @@ export function copyRecipe(machine, name) {
 }
 
 /**
- * Kills all processes of a unit, and waits until it runs again. The wait is too short for the node's own look at the unit.
+ * Kills all processes of a unit, and waits until it runs again. The wait is too short for the node's own look
+ * at the unit.
  *
  * @param {Machine} machine
  * @param {string} pattern matches one running unit

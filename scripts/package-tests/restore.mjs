@@ -1,6 +1,7 @@
 /**
- * A clinic behind NAT backs up PostgreSQL with the recipe of 0.16.0, takes today's, fails a night, dies and is replaced.
- * The steps of docs/operating/members.md bring its rows and files back without a login, and change its password while it is off.
+ * A clinic behind NAT backs up PostgreSQL with the recipe of 0.16.0, takes today's, fails a night, dies and
+ * is replaced. The steps of docs/operating/members.md bring its rows and files back without a login, and
+ * change its password while it is off.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

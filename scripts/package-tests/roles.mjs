@@ -1,4 +1,7 @@
-/** Six signed recipes on one machine, which installs their packages with the real apt. Each service is asked itself. */
+/**
+ * Six signed recipes on one machine, which installs their packages with the real apt. Each service is asked
+ * itself.
+ */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,7 +18,8 @@ export const rolesPackages = ['postgresql', 'restic', 'jq', 'systemd-timesyncd',
 const patiently = '--wait --timeout 9m';
 
 /**
- * Makes a repository for apt with what a clean Debian lacks of these packages, and with chrony. The machines reach no mirror.
+ * Makes a repository for apt with what a clean Debian lacks of these packages, and with chrony. The machines
+ * reach no mirror.
  *
  * @param {string} directory
  * @param {string} debian
@@ -108,7 +112,8 @@ async function tryLocks(pair) {
   await give(pair, 'chrony.yaml', '');
   for (const name of ['dpkg', 'lists']) {
     await member.shows("pgrep -fx 'sleep 3'", /\d/);
-    // Wait for the running `sleep 3` to exit, or the next round would mistake it for a wait for the next lock.
+    // Wait for the running `sleep 3` to exit, or the next round would mistake it for a wait for the next
+    // lock.
     await member.run(`rm /run/holds-${name}; while pgrep -x dpkg; do sleep 1; done
       for pause in $(pgrep -fx 'sleep 3'); do tail --pid=$pause -f /dev/null; done`);
   }

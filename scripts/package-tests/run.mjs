@@ -1,4 +1,7 @@
-/** Clinics behind NAT, run from an operator's computer without a login: a look at a group, a dump, its restore, and restarts of Grove. */
+/**
+ * Clinics behind NAT, run from an operator's computer without a login: a look at a group, a dump, its
+ * restore, and restarts of Grove.
+ */
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';

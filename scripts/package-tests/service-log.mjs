@@ -1,4 +1,7 @@
-/** A release that logs a customer's name all the time is followed by releases that fail in each step. Each shows its own cause, and no name. */
+/**
+ * A release that logs a customer's name all the time is followed by releases that fail in each step. Each
+ * shows its own cause, and no name.
+ */
 import assert from 'node:assert/strict';
 import { say } from './machines.mjs';
 
@@ -57,10 +60,11 @@ const releases = [
 
 const noteId = 'echo $INVOCATION_ID >/run/failed-id';
 /**
- * Three ways in which the invocation id does not tell the running release's lines from the next one's. With `hasNewId`, the test first
- * makes sure that journald has given a private line the id of the failed release.
+ * Three ways in which the invocation id does not tell the running release's lines from the next one's. With
+ * `hasNewId`, the test first makes sure that journald has given a private line the id of the failed release.
  *
- * @type {readonly { title: string, edit?: [string, string], running: Partial<typeof good>, failing: Partial<typeof good>, cause: RegExp, hasNewId: boolean }[]}
+ * @type {readonly { title: string, edit?: [string, string], running: Partial<typeof good>, failing:
+ *   Partial<typeof good>, cause: RegExp, hasNewId: boolean }[]}
  */
 const oldLines = [
   {

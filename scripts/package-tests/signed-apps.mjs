@@ -1,4 +1,7 @@
-/** Goes on with the tutorial's grove: a wrong command, a spare key, a new signing key and upgrades of Grove, with no command on a site. */
+/**
+ * Goes on with the tutorial's grove: a wrong command, a spare key, a new signing key and upgrades of Grove,
+ * with no command on a site.
+ */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

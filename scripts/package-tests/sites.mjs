@@ -1,4 +1,7 @@
-/** Two shops behind NAT, run from the leader and from git alone: the inventory, a hand edit, a forgotten hold, a pinned site, a disk that fills. */
+/**
+ * Two shops behind NAT, run from the leader and from git alone: the inventory, a hand edit, a forgotten hold,
+ * a pinned site, a disk that fills.
+ */
 import assert from 'node:assert/strict';
 import { Router, say } from './machines.mjs';
 import { PageBlocks } from './page-blocks.mjs';

@@ -1,4 +1,7 @@
-/** Runs "From a clone" and "First start" of docs/install.md, and the local app of docs/apps.md, as a user without root. */
+/**
+ * Runs "From a clone" and "First start" of docs/install.md, and the local app of docs/apps.md, as a user
+ * without root.
+ */
 import { home, say } from './machines.mjs';
 import { PageBlocks } from './page-blocks.mjs';
 

@@ -1,4 +1,7 @@
-/** What lies between an app's files and its running service: systemd's copy of a unit, dpkg, and the helper's socket. */
+/**
+ * What lies between an app's files and its running service: systemd's copy of a unit, dpkg, and the helper's
+ * socket.
+ */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -10,7 +13,9 @@ import { bootPair } from './recipes.mjs';
 
 const unitFile = '/etc/systemd/system/worker.service';
 const dropIn = `${unitFile}.d/queue.conf`;
-/** Asks the process, because `systemctl show` prints the loaded unit whatever the process was started with. */
+/**
+ * Asks the process, because `systemctl show` prints the loaded unit whatever the process was started with.
+ */
 const variables =
   "tr '\\0' '\\n' </proc/$(systemctl show -P MainPID worker)/environ | grep -E '^(MODE|QUEUE)=' | sort | xargs";
 
@@ -31,7 +36,8 @@ export async function tryUnits(site, image) {
 }
 
 /**
- * The running release logs errors that look surer than those of the failing ones, also during their `migrate`.
+ * The running release logs errors that look surer than those of the failing ones, also during their
+ * `migrate`.
  *
  * @param {Pair} pair
  */
@@ -158,7 +164,8 @@ async function tryRetiring(pair) {
 }
 
 /**
- * As with containers, the workload is outside the unit, and only `ExecStop` ends it. That command needs another file of the app.
+ * As with containers, the workload is outside the unit, and only `ExecStop` ends it. That command needs
+ * another file of the app.
  *
  * @param {Pair} pair
  */

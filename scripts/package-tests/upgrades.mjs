@@ -95,7 +95,8 @@ export function packReleased(deb, place) {
 }
 
 /**
- * Takes the units and maintainer scripts from the release's archive: dpkg also runs the old package's scripts in an upgrade.
+ * Takes the units and maintainer scripts from the release's archive: dpkg also runs the old package's scripts
+ * in an upgrade.
  *
  * @param {string} tree
  */

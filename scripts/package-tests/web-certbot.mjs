@@ -1,6 +1,7 @@
 /**
- * A public server that gets its own certificate. Pebble on the leader's machine is the authority, and that machine's /etc/hosts is
- * the DNS. The machines have a network of their own, so certbot can reach no other server.
+ * A public server that gets its own certificate. Pebble on the leader's machine is the authority, and that
+ * machine's /etc/hosts is the DNS. The machines have a network of their own, so certbot can reach no other
+ * server.
  */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
@@ -146,7 +147,10 @@ async function tryDroppedName({ leader, member, type, shop, served, orders, setN
   await leader.run('cp hosts /etc/hosts');
 }
 
-/** A second Pebble stands in for the staging server. Its issuer's name is fixed in the program, so a copy gets another. @param {Scene} scene */
+/**
+ * A second Pebble stands in for the staging server. Its issuer's name is fixed in the program, so a copy gets
+ * another. @param {Scene} scene
+ */
 async function tryStaging({ leader, member, shop, served, setNames, retry }) {
   const ini = '/etc/letsencrypt/cli.ini';
   const real = member.read(ini);

@@ -103,7 +103,10 @@ async function tryNames({ member, type }) {
 async function tryLoopback(scene) {
   const { leader, member, type } = scene;
   const { deploy, comesUp } = appAt(scene, 'shop', 8080);
-  /** The program listens on all addresses while `data/open` exists. It asks the leader's nginx for each answer. */
+  /**
+   * The program listens on all addresses while `data/open` exists. It asks the leader's nginx for each
+   * answer.
+   */
   const program = (/** @type {string} */ release) => {
     const files = bare(release, `await fetch('http://${leader.address}/');`);
     const address = "fs.existsSync('data/open') ? undefined : '127.0.0.1'";

@@ -1,4 +1,6 @@
-/** The recipe https before a service and a PHP site, under load. The service has the guide's worker and timer. */
+/**
+ * The recipe https before a service and a PHP site, under load. The service has the guide's worker and timer.
+ */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { get } from 'node:https';

@@ -1,6 +1,7 @@
 /**
- * Visitors of a web service: five requests a second over kept connections, without retries. Each fifth request is a POST whose
- * body and answer are both slow, so that some are open at every switch. With HTTPS, IPv4 and IPv6 take turns, and so do HTTP/1.1 and HTTP/2.
+ * Visitors of a web service: five requests a second over kept connections, without retries. Each fifth
+ * request is a POST whose body and answer are both slow, so that some are open at every switch. With HTTPS,
+ * IPv4 and IPv6 take turns, and so do HTTP/1.1 and HTTP/2.
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -25,7 +26,10 @@ const postEvery = 5;
 /** Longer than the checks after a switch, so that only the draining saves such a request. */
 const uploadMs = 9_000;
 const requestMsMax = 60_000;
-/** A program names its release twice: from the code that it has loaded, and from a file that it reads at the end of the request. */
+/**
+ * A program names its release twice: from the code that it has loaded, and from a file that it reads at the
+ * end of the request.
+ */
 const wholeAnswer = /^code (\w+), file \1\n$/;
 
 /**
@@ -33,7 +37,8 @@ const wholeAnswer = /^code (\w+), file \1\n$/;
  *
  * @param {string} url
  * @param {() => Promise<unknown>} work
- * @param {{ readonly hosts: readonly string[], readonly ca: string }} [tls] for HTTPS: the server's addresses, and the roots
+ * @param {{ readonly hosts: readonly string[], readonly ca: string }} [tls] for HTTPS: the server's
+ *   addresses, and the roots
  */
 export async function underLoad(url, work, tls) {
   const visitors = tls?.hosts.flatMap((host) => [
@@ -105,7 +110,10 @@ function overHttp1(agent, name = 'HTTP/1.1') {
   };
 }
 
-/** Opens a new session when nginx has ended the last one. @param {{ host: string, ca: string }} tls @returns {Visitor} */
+/**
+ * Opens a new session when nginx has ended the last one. @param {{ host: string, ca: string }} tls @returns
+ * {Visitor}
+ */
 function overHttp2(tls) {
   /** @type {import('node:http2').ClientHttp2Session | undefined} */
   let session;

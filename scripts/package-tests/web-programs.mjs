@@ -1,4 +1,7 @@
-/** The programs that the tests of the web recipes release. Each function gives the files of one release, whose answers are those that web-load.mjs expects. */
+/**
+ * The programs that the tests of the web recipes release. Each function gives the files of one release, whose
+ * answers are those that web-load.mjs expects.
+ */
 
 /**
  * Express with Knex, PostgreSQL and WebSockets. The environment names the database, and has its password.
@@ -87,7 +90,8 @@ require __DIR__ . '/release.php';
 });
 
 /**
- * Node without modules, with a worker and a job that note their release in `data/`. The job lasts as long as `data/hold` exists.
+ * Node without modules, with a worker and a job that note their release in `data/`. The job lasts as long as
+ * `data/hold` exists.
  *
  * @param {string} release
  * @param {string} [fault] a statement that runs for each request

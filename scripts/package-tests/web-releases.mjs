@@ -1,4 +1,7 @@
-/** The recipes web-service and web-site under load, through good and bad releases. The visitors judge, and all apps share one machine. */
+/**
+ * The recipes web-service and web-site under load, through good and bad releases. The visitors judge, and all
+ * apps share one machine.
+ */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';

@@ -1,4 +1,7 @@
-/** What the tests of the web recipes share: a leader with the reader's account, one site, and the reader's steps with an app. */
+/**
+ * What the tests of the web recipes share: a leader with the reader's account, one site, and the reader's
+ * steps with an app.
+ */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
@@ -52,7 +55,10 @@ export function appAt({ leader, member, type, total }, app, port) {
       for (const [path, text] of Object.entries(files)) leader.write(`${home}/${app}/${path}`, text);
       return (await type(`seedling-ctl apps deploy ${app}.yaml --on sites ${options}`, exitCode)).output;
     },
-    /** Only these releases answer during the work, and no request fails. @param {string[]} expected @param {() => Promise<unknown>} work */
+    /**
+     * Only these releases answer during the work, and no request fails. @param {string[]} expected @param {()
+     * => Promise<unknown>} work
+     */
     async serves(expected, work) {
       const tls =
         port === 443
@@ -98,8 +104,8 @@ export const hostOf = (app) => `${app}.site-1.example.org`;
 export const ipv6Of = ({ number }) => `2001:db8::${number}`;
 
 /**
- * Makes an authority with an intermediate certificate, whose root the visitors trust. The leader's machine finds these apps by name,
- * and both machines have an address of IPv6 until they reboot.
+ * Makes an authority with an intermediate certificate, whose root the visitors trust. The leader's machine
+ * finds these apps by name, and both machines have an address of IPv6 until they reboot.
  *
  * @param {Scene} scene
  * @param {readonly string[]} apps

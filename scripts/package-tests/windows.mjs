@@ -1,4 +1,7 @@
-/** Maintenance windows on a site behind NAT, by the real clock: a change that waits and then runs, and the recipe for security updates. */
+/**
+ * Maintenance windows on a site behind NAT, by the real clock: a change that waits and then runs, and the
+ * recipe for security updates.
+ */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync } from 'node:fs';

@@ -150,7 +150,10 @@ function noNode(directory: string): BackupError {
   );
 }
 
-/** A link in the place of a config file is left out and named. A backup without one of the node's keys would be of no use. */
+/**
+ * A link in the place of a config file is left out and named. A backup without one of the node's keys would
+ * be of no use.
+ */
 function readSmallFiles(directory: string): { others: ArchivedFile[]; links: string[] } {
   const others: ArchivedFile[] = [];
   const links: string[] = [];

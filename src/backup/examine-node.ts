@@ -24,7 +24,10 @@ export interface Examined {
   readonly damage: string | null;
   /** The node heals a damaged database at its next start. */
   readonly heals: boolean;
-  /** Paths of the damaged copies of the recovery file, and of the damaged key files that the recovery file can restore. */
+  /**
+   * Paths of the damaged copies of the recovery file, and of the damaged key files that the recovery file can
+   * restore.
+   */
   readonly damagedCopies: readonly string[];
   /** Why the write-ahead log must not be replayed, with the next step. Nothing else was examined then. */
   readonly staleLog?: string;

@@ -30,7 +30,10 @@ export function smallFilesAmong(names: readonly string[]): readonly NodeFile[] {
   return [...keys, ...smallFiles];
 }
 
-/** Files that would contradict a restored node if they stayed. SQLite would play an old log into the new database. */
+/**
+ * Files that would contradict a restored node if they stayed. SQLite would play an old log into the new
+ * database.
+ */
 export const filesOfNode: readonly string[] = [
   ...databaseFiles,
   ...recoveryFileNames,

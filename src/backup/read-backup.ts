@@ -1,4 +1,7 @@
-/** Reads a backup file for a restore: verifies it, and unpacks its database into a scratch directory and its small files into memory. */
+/**
+ * Reads a backup file for a restore: verifies it, and unpacks its database into a scratch directory and its
+ * small files into memory.
+ */
 import { appendFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';

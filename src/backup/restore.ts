@@ -60,15 +60,21 @@ export interface RestoreOptions {
   readonly file: string;
   readonly directory: string;
   readonly passphrase: string | null;
-  /** Moves the files of a node that is in the directory aside. Without it, a directory that contains a node is refused. */
+  /**
+   * Moves the files of a node that is in the directory aside. Without it, a directory that contains a node is
+   * refused.
+   */
   readonly replace: boolean;
   /** When the tokens of the backup count as withdrawn. Default: when the backup was made. */
   readonly now?: Date;
-  /** For the machine's service: the directory that has `etc`. Absent: the config files in the backup are not written. */
+  /**
+   * For the machine's service: the directory that has `etc`. Absent: the config files in the backup are not
+   * written.
+   */
   readonly settingsRoot?: string;
   /**
-   * For a node that systemd runs. Installing the package has started one, which is replaced without `replace` while it is
-   * unused. `stop` is called after all checks, and before the first write.
+   * For a node that systemd runs. Installing the package has started one, which is replaced without `replace`
+   * while it is unused. `stop` is called after all checks, and before the first write.
    */
   readonly service?: { readonly stop: () => void };
 }
@@ -79,11 +85,17 @@ export interface Restored extends Revival {
   readonly files: readonly string[];
   /** The directory to which the replaced files were moved. Null: there were none. */
   readonly replaced: string | null;
-  /** Paths of the service's config files that were written. Null: the backup has some, and they were not asked for. */
+  /**
+   * Paths of the service's config files that were written. Null: the backup has some, and they were not asked
+   * for.
+   */
   readonly settings: readonly string[] | null;
 }
 
-/** Throws `BackupError`. The backup is verified, and its database prepared in a scratch directory, before anything is stopped or replaced. */
+/**
+ * Throws `BackupError`. The backup is verified, and its database prepared in a scratch directory, before
+ * anything is stopped or replaced.
+ */
 export async function restore(options: RestoreOptions): Promise<Restored> {
   const { file, directory, passphrase } = options;
   const scratch = rethrown(() => makeScratchDirectory(safePath(directory)));
@@ -152,7 +164,10 @@ function isOfNode({ machine }: RecoveryFile, small: readonly ArchivedFile[]): bo
   return small.some(({ name, bytes }) => name === keyFileName && Buffer.from(bytes).includes(seed));
 }
 
-/** Gives the database what the apps ran. Returns the small files, with the key of recorded secrets if the backup is older than that key. */
+/**
+ * Gives the database what the apps ran. Returns the small files, with the key of recorded secrets if the
+ * backup is older than that key.
+ */
 function takeRecoveryFile(
   { node, machine: { appsKey } }: RecoveryFile,
   scratch: string,
@@ -192,7 +207,8 @@ function editDatabase<Result>(options: OpenStoreOptions, edit: (store: DeployNod
     const store = openDeployStore(options);
     try {
       const result = edit(store);
-      // Only the database file is restored, and closing would not report a log that could not be copied into it.
+      // Only the database file is restored, and closing would not report a log that could not be copied into
+      // it.
       store.space.checkpoint();
       return result;
     } finally {
@@ -259,7 +275,10 @@ interface Home {
   readonly owner: Owner | null;
 }
 
-/** A new or empty directory of root's gets the user of the backup, where this machine has that user. Others keep their owner. */
+/**
+ * A new or empty directory of root's gets the user of the backup, where this machine has that user. Others
+ * keep their owner.
+ */
 function homeIn(directory: string, { owner }: NodeDescription): Home {
   const stats = statSync(directory, { throwIfNoEntry: false });
   const isNew = stats === undefined || (stats.isDirectory() && readdirSync(directory).every(isScratchName));
@@ -279,7 +298,9 @@ function makeHome({ directory, isNew, owner }: Home): void {
   });
 }
 
-/** All files are flushed under temporary names before the first rename. Returns where earlier files are now. */
+/**
+ * All files are flushed under temporary names before the first rename. Returns where earlier files are now.
+ */
 function place(files: readonly StreamedFile[], { directory, owner }: Home): string | null {
   const give = (path: string) => owner !== null && lchownSync(path, owner.uid, owner.gid);
   const stage = join(directory, stageName);

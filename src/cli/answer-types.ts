@@ -1,4 +1,7 @@
-/** Names for the parts of answers that several commands print. All come from the contract of the operator interface. */
+/**
+ * Names for the parts of answers that several commands print. All come from the contract of the operator
+ * interface.
+ */
 
 import type { AnswerOf } from '../daemon/methods/index.ts';
 import type { ValueSource } from '../node/operator/index.ts';
@@ -17,8 +20,8 @@ export type ValueAnswer = Printed<AnswerOf<'/grove/values'>[number], 'name' | 'k
 export type ChangeAnswer = Printed<AnswerOf<'/grove/history'>[number]['changes'][number], 'change'>;
 
 /**
- * A row as a printing function takes it: the fields of all its variants, optional unless they are `Needed`. A field with a fixed
- * set of words takes any word, because a newer node may know more.
+ * A row as a printing function takes it: the fields of all its variants, optional unless they are `Needed`. A
+ * field with a fixed set of words takes any word, because a newer node may know more.
  */
 type Printed<Row, Needed extends keyof Row = never> = { readonly [Field in Needed]: Widened<Row[Field]> } & {
   readonly [Field in Exclude<FieldOf<Row>, Needed>]?: Widened<ValueOf<Row, Field>> | undefined;

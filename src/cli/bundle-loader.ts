@@ -1,9 +1,11 @@
 /**
- * Loads the bundles of `seedling-ctl` from code that V8 compiled earlier, because compiling takes a third of a command's time.
+ * Loads the bundles of `seedling-ctl` from code that V8 compiled earlier, because compiling takes a third of
+ * a command's time.
  *
- * V8 trusts a cache: it runs that of another text of the same length, and crashes on a damaged one. So a cache begins with a checksum of
- * Node's release, the bundle's text and the compiled code. A bundle whose cache is missing or fails that check is compiled as usual, and
- * so is one whose cache V8 refuses for other flags. A cache is code, so no command writes one.
+ * V8 trusts a cache: it runs that of another text of the same length, and crashes on a damaged one. So a
+ * cache begins with a checksum of Node's release, the bundle's text and the compiled code. A bundle whose
+ * cache is missing or fails that check is compiled as usual, and so is one whose cache V8 refuses for other
+ * flags. A cache is code, so no command writes one.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -1,4 +1,7 @@
-/** The changes of a version as lines for a person: members, groups, values on every level, and the steps of a trial. */
+/**
+ * The changes of a version as lines for a person: members, groups, values on every level, and the steps of a
+ * trial.
+ */
 
 import { shownConcern, withoutHashes } from '../deploy/rules.ts';
 import { groupedBy } from '../node/protocol/index.ts';

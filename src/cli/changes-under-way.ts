@@ -1,4 +1,7 @@
-/** Changes that the node has not answered yet. Ctrl-C withdraws them, so that an ended command publishes nothing later. */
+/**
+ * Changes that the node has not answered yet. Ctrl-C withdraws them, so that an ended command publishes
+ * nothing later.
+ */
 import { randomUUID } from 'node:crypto';
 import type { OperatorClient } from '../node/operator/index.ts';
 import { type Json, refusalOf } from '../node/protocol/index.ts';
@@ -44,7 +47,10 @@ export class ChangesUnderWay {
     }
   }
 
-  /** Resolves with false if there was nothing to withdraw. The commands end with the answers to their requests. */
+  /**
+   * Resolves with false if there was nothing to withdraw. The commands end with the answers to their
+   * requests.
+   */
   async withdraw(client: OperatorClient, onBegin?: () => void): Promise<boolean> {
     const underWay = [...this.#answers];
     if (underWay.length === 0) return false;

@@ -1,4 +1,7 @@
-/** For `apps sign`: which signatures of other keys the members still trust, as far as this computer can tell without a node. */
+/**
+ * For `apps sign`: which signatures of other keys the members still trust, as far as this computer can tell
+ * without a node.
+ */
 
 import { dirname, join } from 'node:path';
 import { appSignersName } from '../deploy/apps/rules/index.ts';
@@ -9,8 +12,9 @@ import { readInput } from './read-input.ts';
 import { readUnverified, signedSuffix } from './signed-files.ts';
 
 /**
- * The lists of signers with the highest serial number: of those that the definitions write, that lie beside them or in the working
- * directory, and this machine's own. A list without the signing key is outdated, or belongs to another grove.
+ * The lists of signers with the highest serial number: of those that the definitions write, that lie beside
+ * them or in the working directory, and this machine's own. A list without the signing key is outdated, or
+ * belongs to another grove.
  */
 export async function newestLists(
   { io }: CommandContext,

@@ -1,4 +1,7 @@
-/** Finds the command that the words of a command line name, without running it. For help, suggestions and completions. */
+/**
+ * Finds the command that the words of a command line name, without running it. For help, suggestions and
+ * completions.
+ */
 import type { Command, Option } from 'commander';
 
 export interface Position {

@@ -1,7 +1,7 @@
 /**
- * The names that a shell offers for the next word: params, members, groups and apps, as the node has them now. The scripts of
- * `scripts/command-pages.mjs` call this as `seedling-ctl __complete WORDS…`. The placeholder of an argument or option says which
- * names fit: `<member|group>`.
+ * The names that a shell offers for the next word: params, members, groups and apps, as the node has them
+ * now. The scripts of `scripts/command-pages.mjs` call this as `seedling-ctl __complete WORDS…`. The
+ * placeholder of an argument or option says which names fit: `<member|group>`.
  */
 
 import type { AnswerOf, MethodName } from '../daemon/methods/index.ts';
@@ -67,7 +67,8 @@ async function askNode(position: Position, io: CtlIo): Promise<readonly string[]
       await client.dispose();
     }
   } catch (error) {
-    // A message would land in the middle of the line that is being typed. The command itself reports the same error.
+    // A message would land in the middle of the line that is being typed. The command itself reports the same
+    // error.
     if (error instanceof OperatorError || error instanceof CtlError) return [];
     throw error;
   }

@@ -1,4 +1,7 @@
-/** Values that begin with a dash: `-5 °C`, `-h` and `-----BEGIN CERTIFICATE-----` are values where a value is due, and no options. */
+/**
+ * Values that begin with a dash: `-5 °C`, `-h` and `-----BEGIN CERTIFICATE-----` are values where a value is
+ * due, and no options.
+ */
 import type { Command } from 'commander';
 import { didYouMean } from '../support/text/index.ts';
 import { optionOf } from './command-line.ts';
@@ -27,8 +30,8 @@ export function hasCommandLine(command: Command): boolean {
 }
 
 /**
- * The same words in an order that commander understands: a value that begins with a dash goes behind `--`. A value such as `--x` could
- * be a mistyped option, so it needs `--` in front.
+ * The same words in an order that commander understands: a value that begins with a dash goes behind `--`. A
+ * value such as `--x` could be a mistyped option, so it needs `--` in front.
  */
 export function protectDashedValue(program: Command, argv: readonly string[]): readonly string[] {
   let command = program;

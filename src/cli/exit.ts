@@ -71,7 +71,10 @@ export function waitError({ code, message, details }: WaitFailure<string>): CtlE
   return new CtlError(exitCodesOfWait[code] ?? exitCodes.unfollowed, code, message, { details });
 }
 
-/** Resolves with the exit code 6 of `work` as its error, and with null if it succeeds. Any other error is thrown. */
+/**
+ * Resolves with the exit code 6 of `work` as its error, and with null if it succeeds. Any other error is
+ * thrown.
+ */
 export async function windowsLeftBy(work: Promise<void>): Promise<CtlError | null> {
   try {
     await work;

@@ -13,7 +13,10 @@ export class CtlCommand extends Command {
     return new CtlCommand(name);
   }
 
-  /** The examples at the end of the help. Each of `endings` follows the command's own words, unless it names the program itself. */
+  /**
+   * The examples at the end of the help. Each of `endings` follows the command's own words, unless it names
+   * the program itself.
+   */
   examples(...endings: readonly string[]): this {
     const lines = endings.map((ending) =>
       ending.includes('seedling-ctl ') ? ending : `seedling-ctl ${pathOf(this)} ${ending}`.trim(),

@@ -1,4 +1,7 @@
-/** With `>log 2>&1` at a terminal, a command would wait on a question that nobody sees. The output before a question is its reason. */
+/**
+ * With `>log 2>&1` at a terminal, a command would wait on a question that nobody sees. The output before a
+ * question is its reason.
+ */
 import { createWriteStream } from 'node:fs';
 import type { CtlIo } from './context.ts';
 import type { TextSink } from './output.ts';
@@ -7,7 +10,10 @@ type Streams = Pick<CtlIo, 'stdout' | 'stderr' | 'onQuestion'>;
 
 const unseenCharactersMax = 262_144;
 
-/** After a redirected question, the terminal gets a copy of all output that it has missed since the previous one. */
+/**
+ * After a redirected question, the terminal gets a copy of all output that it has missed since the previous
+ * one.
+ */
 export function copyingQuestions({ stdout, stderr }: Streams): Streams {
   let unseen = '';
   let isLastUnseen = false;

@@ -1,4 +1,6 @@
-/** The message for a mistyped command, with the nearest commands on any level: `promot` finds `trial promote`. */
+/**
+ * The message for a mistyped command, with the nearest commands on any level: `promot` finds `trial promote`.
+ */
 import type { Command } from 'commander';
 import { editDistance } from '../support/text/index.ts';
 import { pathOf, positionAfter } from './command-line.ts';

@@ -1,4 +1,7 @@
-/** Adds the nearest name to the refusal of a param or an app that does not exist. The node does so itself for members and groups. */
+/**
+ * Adds the nearest name to the refusal of a param or an app that does not exist. The node does so itself for
+ * members and groups.
+ */
 
 import type { Command } from 'commander';
 import { OperatorError } from '../node/operator/index.ts';
@@ -11,7 +14,10 @@ import { withTypedNames } from './typed-names.ts';
 
 const placeholders = ['app', 'app_param', 'param'];
 
-/** The refusal's details say which argument it is about, and the argument's placeholder which names fit, as for completions. */
+/**
+ * The refusal's details say which argument it is about, and the argument's placeholder which names fit, as
+ * for completions.
+ */
 export async function withNearestName(
   refusal: CtlError,
   command: Command,

@@ -1,6 +1,7 @@
 /**
- * The connection of `seedling-ctl page` to its node. A lost connection is made again when a browser next needs it, and an open page
- * asks every few seconds, so the page outlasts a restart of the node. A request is never repeated: it may have changed something.
+ * The connection of `seedling-ctl page` to its node. A lost connection is made again when a browser next
+ * needs it, and an open page asks every few seconds, so the page outlasts a restart of the node. A request is
+ * never repeated: it may have changed something.
  */
 import { type OperatorClient, OperatorError, operatorLimits } from '../node/operator/index.ts';
 import type { CommandContext } from './context.ts';
@@ -16,7 +17,10 @@ export class PageConnection {
   #isLost = false;
   #isClosed = false;
 
-  /** `refused` is called with a failure that waiting does not fix: a revoked key, or another node at the address. */
+  /**
+   * `refused` is called with a failure that waiting does not fix: a revoked key, or another node at the
+   * address.
+   */
   constructor(context: CommandContext, refused: (error: Error) => void) {
     this.#context = context;
     this.#refused = (error) => {
@@ -44,7 +48,8 @@ export class PageConnection {
 
   async #connect(): Promise<OperatorClient> {
     const client = await this.#context.reconnect();
-    // The node records its actors only while a feed is open. This idle feed lets a later browser see the last publish.
+    // The node records its actors only while a feed is open. This idle feed lets a later browser see the last
+    // publish.
     const feed = await client.openFeed();
     if (!feed.ok) throw new CtlError(exitCodes.refused, feed.reason.code, feed.reason.message);
     feed.value.open({ lineBytesMax: operatorLimits.answerBytesMax, line: () => true, closed: () => {} });

@@ -36,7 +36,10 @@ export function readParamsFile(io: CtlIo, path: string): Promise<string> {
   return readInput(io, path, '', capacityBytesMax);
 }
 
-/** A value from the command line, from a file or from standard input, as it came: what its kind makes of it is the node's. */
+/**
+ * A value from the command line, from a file or from standard input, as it came: what its kind makes of it is
+ * the node's.
+ */
 export async function readValue(
   io: CtlIo,
   given: string | undefined,

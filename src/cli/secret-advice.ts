@@ -1,4 +1,7 @@
-/** Prints `secret_advice`, which the answer to any change has when a reader of secrets lost its membership or its role, or a next leader is named. */
+/**
+ * Prints `secret_advice`, which the answer to any change has when a reader of secrets lost its membership or
+ * its role, or a next leader is named.
+ */
 import type { Changed, SecretAdvice } from '../node/operator/results.ts';
 import type { CommandContext } from './context.ts';
 import { type Output, safe, showCommand } from './output.ts';
@@ -7,7 +10,10 @@ import { type Output, safe, showCommand } from './output.ts';
 const lineCharactersMax = 32_768;
 
 // g[impl secret.former-leaders]
-/** Runs a command, and prints the advice below its lines. Also when it fails later, since the change is published. */
+/**
+ * Runs a command, and prints the advice below its lines. Also when it fails later, since the change is
+ * published.
+ */
 export async function withSecretAdvice(
   context: CommandContext,
   command: (context: CommandContext) => Promise<void>,

@@ -1,6 +1,7 @@
 /**
- * Lays a table out within the terminal's width, and loses no text. While the table is too wide, its widest cells leave their columns.
- * Such a cell stands below its row, after the column's name. A long first cell, which names the row, stands above it.
+ * Lays a table out within the terminal's width, and loses no text. While the table is too wide, its widest
+ * cells leave their columns. Such a cell stands below its row, after the column's name. A long first cell,
+ * which names the row, stands above it.
  */
 import { columnsOf } from '../support/text/index.ts';
 
@@ -14,7 +15,9 @@ const gap = '  ';
 /** The part of a line that the first column may take in a table that is too wide. */
 const firstShareMax = 0.4;
 
-/** The heading, and then the lines of the rows. The lines below a row are still to be broken by `fitColumns`. */
+/**
+ * The heading, and then the lines of the rows. The lines below a row are still to be broken by `fitColumns`.
+ */
 export function tableLines(
   heading: readonly string[],
   rows: readonly TableRow[],

@@ -1,4 +1,7 @@
-/** Reads the names of params and apps on the command line as files read them, so that `kiosk_title` is one param everywhere. */
+/**
+ * Reads the names of params and apps on the command line as files read them, so that `kiosk_title` is one
+ * param everywhere.
+ */
 import type { Command } from 'commander';
 import { typedName, unprefixedName } from '../node/protocol/index.ts';
 

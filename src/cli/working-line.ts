@@ -1,6 +1,7 @@
 /**
- * Adds the line that works to a refusal that has one of two causes: an app was named in place of its param or the other way round,
- * or the param is set on another level. The line keeps all other words, so that it loses no `--dry-run` or `--try-on`.
+ * Adds the line that works to a refusal that has one of two causes: an app was named in place of its param or
+ * the other way round, or the param is set on another level. The line keeps all other words, so that it loses
+ * no `--dry-run` or `--try-on`.
  */
 import type { Command } from 'commander';
 import { OperatorError } from '../node/operator/index.ts';
@@ -96,7 +97,10 @@ function argumentsCalled(placeholder: string, command: Command): readonly string
   );
 }
 
-/** The typed words without the global options, and with one argument replaced. A group may have the name of its app. */
+/**
+ * The typed words without the global options, and with one argument replaced. A group may have the name of
+ * its app.
+ */
 function wordsWith(command: Command, typed: string, meant: string): readonly string[] {
   if (command.parent !== null) return wordsWith(command.parent, typed, meant);
   const { args } = command;

@@ -1,4 +1,7 @@
-/** The step of the build, and of a package's installation, that compiles `seedling-ctl` for the Node which runs this file. */
+/**
+ * The step of the build, and of a package's installation, that compiles `seedling-ctl` for the Node which
+ * runs this file.
+ */
 import { errorText } from '../node/protocol/index.ts';
 import { writeCaches } from './bundle-loader.ts';
 

@@ -1,6 +1,7 @@
 /**
- * `oi.address`: where commands on this machine find the node. A full disk may have no block for it, so a node that stops keeps the file
- * under a spare name. Without that file a full disk delays `oi.address`, but the node still runs.
+ * `oi.address`: where commands on this machine find the node. A full disk may have no block for it, so a node
+ * that stops keeps the file under a spare name. Without that file a full disk delays `oi.address`, but the
+ * node still runs.
  */
 
 import { constants, existsSync, ftruncateSync, renameSync, rmSync, writeFileSync } from 'node:fs';

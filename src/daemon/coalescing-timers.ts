@@ -1,6 +1,6 @@
 /**
- * Timer coalescing: timers that are due at almost the same time fire together. Waking the process costs more than most
- * timers' own work, and a payload sets several timers.
+ * Timer coalescing: timers that are due at almost the same time fire together. Waking the process costs more
+ * than most timers' own work, and a payload sets several timers.
  */
 import type { Clock } from '../node/ports/index.ts';
 

@@ -1,12 +1,13 @@
 /**
  * Notices that a node's database is a copy, which may lack versions that the members have.
  *
- * Each start and each stop makes the empty file `copy-mark` anew, and notes its time of birth in the database. No program can
- * copy that time. So a database that notes another time has been copied, either into a new directory or over later files. A `mv` within
- * the file system or a `chown` changes nothing. A snapshot of the whole disk goes unnoticed.
+ * Each start and each stop makes the empty file `copy-mark` anew, and notes its time of birth in the
+ * database. No program can copy that time. So a database that notes another time has been copied, either into
+ * a new directory or over later files. A `mv` within the file system or a `chown` changes nothing. A snapshot
+ * of the whole disk goes unnoticed.
  *
- * A copy may be a move, which must disturb nobody. So it counts as restored only on evidence: a later version with its own signature,
- * or files of an app that differ.
+ * A copy may be a move, which must disturb nobody. So it counts as restored only on evidence: a later version
+ * with its own signature, or files of an app that differ.
  */
 
 import { statSync } from 'node:fs';
@@ -66,7 +67,8 @@ function noteCopy(dataDir: string, store: NodeStore, apps: CopiedApps): void {
   if (inForce !== null) {
     const { seq, members } = inForce.payload;
     const isLeader = store.membership()?.role === 'leader';
-    // A leader's database without the note is a copy if its file is younger than its version, whose date has whole seconds.
+    // A leader's database without the note is a copy if its file is younger than its version, whose date has
+    // whole seconds.
     const isCopy =
       copyMark === undefined
         ? isLeader && statSync(join(dataDir, 'grove.db')).birthtimeMs >= createdMs(inForce.payload) + 1_000
@@ -82,7 +84,9 @@ function noteCopy(dataDir: string, store: NodeStore, apps: CopiedApps): void {
   store.keepNotes(copyMarkNote.of(birthOf(path)));
 }
 
-/** Whether a healing or a repair has set the database back. Like a restore, each sees to keys and apps itself. */
+/**
+ * Whether a healing or a repair has set the database back. Like a restore, each sees to keys and apps itself.
+ */
 function isRevived(store: NodeStore): boolean {
   return store.note(rejoinRouteNote) != null || store.repaired?.lostSeq != null;
 }

@@ -1,8 +1,9 @@
 /**
- * Where a node listens when no option says so. It begins on loopback, so that trying Grove opens no port to the network. Dials leave
- * from the listening socket, so such a node cannot reach another machine either. When it is told to join one, it moves to all addresses
- * of its machine. A file records that before the join, because a member that came back on loopback after a restart would be cut off.
- * When the join fails, the node moves back and deletes the file.
+ * Where a node listens when no option says so. It begins on loopback, so that trying Grove opens no port to
+ * the network. Dials leave from the listening socket, so such a node cannot reach another machine either.
+ * When it is told to join one, it moves to all addresses of its machine. A file records that before the join,
+ * because a member that came back on loopback after a restart would be cut off. When the join fails, the node
+ * moves back and deletes the file.
  */
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -31,18 +32,26 @@ export class DefaultListening {
     this.#endpoint = endpoint;
   }
 
-  /** Listens where the node did before it stopped. `isRecorded`: see `restoreListening`. Throws `ListenError`. */
+  /**
+   * Listens where the node did before it stopped. `isRecorded`: see `restoreListening`. Throws `ListenError`.
+   */
   async resume(isRecorded = false): Promise<void> {
     if (isRecorded || existsSync(this.#path)) await this.#move();
   }
 
-  /** For the token of the option `join`. Writes no file, because the option is read at each start. Throws `ListenError`. */
+  /**
+   * For the token of the option `join`. Writes no file, because the option is read at each start. Throws
+   * `ListenError`.
+   */
   async keepReaching(invite: Invite): Promise<void> {
     this.#keepsAsking = !isOnLoopback(invite);
     if (this.#keepsAsking) await this.#move();
   }
 
-  /** Listens where the members of the invite can be reached. Throws when the port is taken there, or the disk is full. */
+  /**
+   * Listens where the members of the invite can be reached. Throws when the port is taken there, or the disk
+   * is full.
+   */
   reach(invite: Invite): Promise<void> {
     return this.#inTurn(async () => {
       if (isOnLoopback(invite) && !this.#keepsAsking) return;
@@ -79,8 +88,9 @@ export class DefaultListening {
 }
 
 /**
- * A member that lost the file together with its database would heal on loopback and be cut off, so the file is written again from its
- * recovery file. Beside a sound database, a missing file is an operator's wish. Returns whether the recovery file applies, also if the disk takes no file.
+ * A member that lost the file together with its database would heal on loopback and be cut off, so the file
+ * is written again from its recovery file. Beside a sound database, a missing file is an operator's wish.
+ * Returns whether the recovery file applies, also if the disk takes no file.
  */
 export function restoreListening(
   dataDir: string,

@@ -1,4 +1,7 @@
-/** Writes the node's events to its log, each at the level that it deserves. Events never contain values of params. */
+/**
+ * Writes the node's events to its log, each at the level that it deserves. Events never contain values of
+ * params.
+ */
 
 import type { GroveSystem } from '../../actors/index.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';

@@ -28,8 +28,9 @@ import { inDataDirectory, isRoot } from '../support/files/index.ts';
 const copiedSecrets = [...recoveryFileNames, spareLogName, keyFileName, localKeyFileName, tokenFileName];
 
 /**
- * Replaces the node's key and ends the membership of the old one, without a word to the grove: the original may still be that
- * member. Returns the lines for the operator. Throws `IdentityError`, and `StoreError` while the node runs.
+ * Replaces the node's key and ends the membership of the old one, without a word to the grove: the original
+ * may still be that member. Returns the lines for the operator. Throws `IdentityError`, and `StoreError`
+ * while the node runs.
  */
 export function renewIdentity(dataDir: string): readonly string[] {
   if (!hasIdentity(dataDir))

@@ -1,4 +1,7 @@
-/** The node's key, its second copy in the recovery file, and the other files beside the database that a disk may damage. */
+/**
+ * The node's key, its second copy in the recovery file, and the other files beside the database that a disk
+ * may damage.
+ */
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -25,7 +28,10 @@ import { dropPageCache, replaceFileDurably } from '../support/files/index.ts';
 const sharedBytesMax = 4;
 
 // g[impl healing.key]
-/** The recovery file of the directory. Null without one, and when an operator has given the directory another node's key. Writes nothing. */
+/**
+ * The recovery file of the directory. Null without one, and when an operator has given the directory another
+ * node's key. Writes nothing.
+ */
 export function ownRecoveryFile(dataDir: string): RecoveryFile | null {
   const recoveryFile = readRecoveryFile(dataDir);
   if (recoveryFile === null) return null;
@@ -58,8 +64,8 @@ function repairKeyFiles(dataDir: string, identity: Identity, log: NodeLog): void
 }
 
 /**
- * Makes the key of this machine's command line if need be, and repairs its file at each check. Returns the fingerprint. Null when the
- * disk takes no file: the leader must hear of that disk all the same.
+ * Makes the key of this machine's command line if need be, and repairs its file at each check. Returns the
+ * fingerprint. Null when the disk takes no file: the leader must hear of that disk all the same.
  */
 export function keepLocalKey(dataDir: string, care: StoreCare, log: NodeLog): string | null {
   const path = join(dataDir, localKeyFileName);
@@ -81,7 +87,10 @@ export function keepLocalKey(dataDir: string, care: StoreCare, log: NodeLog): st
   return identity.fingerprint;
 }
 
-/** The node has the key in memory, so it goes on when the disk takes no write. A key that an operator has put there stays. */
+/**
+ * The node has the key in memory, so it goes on when the disk takes no write. A key that an operator has put
+ * there stays.
+ */
 function repairKey(path: string, identity: Identity, log: NodeLog, then = () => {}): void {
   const bytes = bytesOf(identity);
   try {
@@ -118,7 +127,10 @@ export function machineRecordOf(
   };
 }
 
-/** Null for a damaged file. Throws `IdentityError` for a mistake that only an operator can have made, such as a wrong mode. */
+/**
+ * Null for a damaged file. Throws `IdentityError` for a mistake that only an operator can have made, such as
+ * a wrong mode.
+ */
 function keyIn(path: string): Buffer | null {
   try {
     return bytesOf(loadIdentityFile(path));

@@ -1,4 +1,7 @@
-/** `node.request`: a program's call of an operator method. The call goes to the operator server as JSON, like a command's. */
+/**
+ * `node.request`: a program's call of an operator method. The call goes to the operator server as JSON, like
+ * a command's.
+ */
 import { storeFailureDetail } from '../../actors/index.ts';
 import { refuseMisshapen, text } from '../library/plain-shape.ts';
 import {
@@ -12,7 +15,10 @@ import type { Refusal, RequestActor } from '../node/protocol/types.ts';
 import type { RequestOptions, RequestWith } from './methods/index.ts';
 import type { OpenParts } from './open-parts.ts';
 
-/** A cancelled request has the codes of a client: `unreachable` if it never began, and `lost` if the node may have acted. */
+/**
+ * A cancelled request has the codes of a client: `unreachable` if it never began, and `lost` if the node may
+ * have acted.
+ */
 type Cancelled = Omit<Refusal, 'code'> & { readonly code: 'unreachable' | 'lost' };
 
 export type NodeRequest = RequestWith<Refusal, Cancelled>;
@@ -47,7 +53,9 @@ export function requestOf(operators: OperatorServer, opened: OpenParts): NodeReq
   }) as NodeRequest;
 }
 
-/** Completes an author that is missing or partial, because readers of the history take its texts for granted. */
+/**
+ * Completes an author that is missing or partial, because readers of the history take its texts for granted.
+ */
 function authorOf(options: RequestOptions | undefined): RequestActor {
   const { signal: _signal, ...actor } = Object(options);
   if (refuseMisshapen(actorShape, actor, 'actor') === null) return actor;

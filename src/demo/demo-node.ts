@@ -120,7 +120,10 @@ export class DemoNode {
     return this.#inTime(this.#watched().ask(method), `has not answered ${method}`);
   }
 
-  /** Waits for a state that no event announces. `failing` follows the node's name in the message of a time-out. */
+  /**
+   * Waits for a state that no event announces. `failing` follows the node's name in the message of a
+   * time-out.
+   */
   askUntil<Name extends MethodName>(
     method: Name,
     failing: string,
@@ -132,7 +135,10 @@ export class DemoNode {
     return this.#inTime(poll(), failing);
   }
 
-  /** Runs `seedling-ctl --data-dir … WORDS` in this process and resolves with the node's answer. Another exit code than `expected` throws. */
+  /**
+   * Runs `seedling-ctl --data-dir … WORDS` in this process and resolves with the node's answer. Another exit
+   * code than `expected` throws.
+   */
   async run<Answer = Json>(words: readonly string[], expected = 0): Promise<Answer> {
     let answer = '';
     let refusal = '';

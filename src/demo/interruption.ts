@@ -7,7 +7,9 @@ const lookEveryMs = 500;
 /** Ctrl-C reaches the demo from the terminal, and once more from npm, which passes it on. */
 const sameSignalMs = 500;
 
-/** Calls `ended` with an `Interrupted`, or with an uncaught error. A second signal ends the process at once. */
+/**
+ * Calls `ended` with an `Interrupted`, or with an uncaught error. A second signal ends the process at once.
+ */
 export function watchForInterruption(ended: (reason: unknown) => void): void {
   let firstMs: number | null = null;
   function interrupt(exitCode: number): void {

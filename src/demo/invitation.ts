@@ -1,4 +1,7 @@
-/** The demo's last screen: its pages, and the commands a person can paste. With one line of news it must fit 80 × 24. */
+/**
+ * The demo's last screen: its pages, and the commands a person can paste. With one line of news it must fit
+ * 80 × 24.
+ */
 
 import { writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -48,7 +51,10 @@ export function invitationLines(
   ];
 }
 
-/** Writes the script that the invitation names. Its home directory has the demo's signing key, and takes the cache of uploads. */
+/**
+ * Writes the script that the invitation names. Its home directory has the demo's signing key, and takes the
+ * cache of uploads.
+ */
 export function writeCtlScript(cast: Cast, { path }: DemoDirectory): void {
   const command = [process.execPath, program].map(quoted).join(' ');
   const text = `#!/bin/sh

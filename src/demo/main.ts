@@ -1,6 +1,6 @@
 /**
- * `npm start`: runs three real nodes on this machine, shows a grove with them, and leaves them running with the pages of two.
- * Every exit stops the nodes and removes the directory.
+ * `npm start`: runs three real nodes on this machine, shows a grove with them, and leaves them running with
+ * the pages of two. Every exit stops the nodes and removes the directory.
  */
 
 import { once } from 'node:events';
@@ -60,7 +60,8 @@ async function runDemo(options: DemoOptions): Promise<number> {
     // A script gets nodes that change only when it changes them.
     if (options.json) return await untilOver(over.signal);
     const pages = await servePages(cast);
-    // The pages record from now on, and have all four messages even if the user's first change stops the scenes.
+    // The pages record from now on, and have all four messages even if the user's first change stops the
+    // scenes.
     await scenes.refuseLink();
     const ownApp = result.signedApp && (await deployOwnApp(cast));
     writeCtlScript(cast, directory);
@@ -104,7 +105,10 @@ function makeNodes(options: DemoOptions, { path }: DemoDirectory, report: Report
   return { cast, nodes: [cast.leader, cast.second, cast.third], live, scenes };
 }
 
-/** A node advertises its address from its second start on. Without that, the member's page would warn of listening on loopback. */
+/**
+ * A node advertises its address from its second start on. Without that, the member's page would warn of
+ * listening on loopback.
+ */
 async function servePages({ leader, second }: Cast): Promise<readonly [string, string]> {
   await second.stop();
   await second.start();

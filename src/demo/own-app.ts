@@ -1,6 +1,7 @@
 /**
- * The app that the user changes and deploys: one shell script, which is also its health check. It needs neither root nor systemd.
- * It runs on one member, because all members share this machine and would write the same target.
+ * The app that the user changes and deploys: one shell script, which is also its health check. It needs
+ * neither root nor systemd. It runs on one member, because all members share this machine and would write the
+ * same target.
  */
 import { cpSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
@@ -23,7 +24,10 @@ const script = `# The health check runs this script. If it fails, the member und
 echo "Hello from the first release"
 `;
 
-/** Writes the app beside the key that the nodes trust, and deploys its first release, to which the user can roll back. */
+/**
+ * Writes the app beside the key that the nodes trust, and deploys its first release, to which the user can
+ * roll back.
+ */
 export async function deployOwnApp(cast: Cast): Promise<OwnApp> {
   const { leader, second } = cast;
   const { laptop, key } = laptopOf(cast);

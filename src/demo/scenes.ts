@@ -1,8 +1,8 @@
 /**
  * Keeps the demo's grove busy while its page is served: a change, a trial in waves, a member that goes off, a
- * value that an app undoes, and a link that is refused, again and again. The scenes have a param and an app of their own.
- * They stop for good at the user's first change. A scene that has begun then runs to its end without pauses, because each
- * scene ends with every node on and every app healthy.
+ * value that an app undoes, and a link that is refused, again and again. The scenes have a param and an app
+ * of their own. They stop for good at the user's first change. A scene that has begun then runs to its end
+ * without pauses, because each scene ends with every node on and every app healthy.
  */
 
 import { writeFileSync } from 'node:fs';
@@ -109,7 +109,9 @@ export class Scenes {
     }
   }
 
-  /** Causes an `abort`. Only a member's key gets as far as a `hello`, so that key turns up in another grove. */
+  /**
+   * Causes an `abort`. Only a member's key gets as far as a `hello`, so that key turns up in another grove.
+   */
   async refuseLink(): Promise<void> {
     const { leader, second, third } = this.#cast;
     this.#report.why(`A refusal: ${third.name} says hello for another grove, and gets an abort.`);
@@ -134,7 +136,10 @@ export class Scenes {
     await third.linked([leader, second]);
   }
 
-  /** The wait serves the next scene. After the user's change there is none, and the user's app may fail on purpose. */
+  /**
+   * The wait serves the next scene. After the user's change there is none, and the user's app may fail on
+   * purpose.
+   */
   async #settle(): Promise<void> {
     if (!this.#stopping.signal.aborted) await this.#cast.leader.run(['rollout', '--wait']);
   }

@@ -1,6 +1,6 @@
 /**
- * The demo's signed apps: signed with a new SSH key, published by the leader, and run as the user of the demo. Every node runs `banner`,
- * and `poster` brings a picture to the members.
+ * The demo's signed apps: signed with a new SSH key, published by the leader, and run as the user of the
+ * demo. Every node runs `banner`, and `poster` brings a picture to the members.
  */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -71,7 +71,9 @@ function posterOf({ dataDir }: DemoNode): string {
   return `${dataDir}.png`;
 }
 
-/** Writes and signs the definitions, has every node trust the key, and resolves with the key's fingerprint. */
+/**
+ * Writes and signs the definitions, has every node trust the key, and resolves with the key's fingerprint.
+ */
 async function signAndTrust(cast: Cast): Promise<string> {
   const { leader, second, third } = cast;
   const { laptop, key } = laptopOf(cast);

@@ -1,6 +1,6 @@
 /**
- * The steps of the demo: founding, joining and changing a grove, a trial that fails, a member that catches up after it was off,
- * and a signed app.
+ * The steps of the demo: founding, joining and changing a grove, a trial that fails, a member that catches up
+ * after it was off, and a signed app.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -67,7 +67,10 @@ async function change(cast: Cast, report: Report, publishes: number): Promise<re
   return latencies;
 }
 
-/** The app's command writes the value and the reason of its run to a file, and fails for a text that does not fit the sign. */
+/**
+ * The app's command writes the value and the reason of its run to a file, and fails for a text that does not
+ * fit the sign.
+ */
 // biome-ignore lint/suspicious/noTemplateCurlyInString: the shell fills it in
 const signScript = 'echo "$REASON: ${OLD_VALUE:-nothing} -> $NEW_VALUE" >> "$0"; [ ${#NEW_VALUE} -le 20 ]';
 
@@ -146,8 +149,8 @@ async function missAChange({ leader, second, third }: Cast, report: Report): Pro
   report.told(third, '', await third.told(missed.seq));
 
   await leader.start();
-  // A restarted leader publishes only after members reported to it. Waiting here keeps that delay out of the next
-  // step.
+  // A restarted leader publishes only after members reported to it. Waiting here keeps that delay out of the
+  // next step.
   await leader.linked([second, third]);
 }
 

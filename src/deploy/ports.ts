@@ -1,4 +1,6 @@
-/** What deploying needs of the machine, beyond the node's ports. The daemon and the simulation implement it. */
+/**
+ * What deploying needs of the machine, beyond the node's ports. The daemon and the simulation implement it.
+ */
 
 export type * from './apps/ports/app-actions.ts';
 export type * from './apps/ports/app-changes.ts';

@@ -1,6 +1,6 @@
 /**
- * Who may use the page: the host a browser thinks it talks to, the site a request comes from, the token, and the session that the
- * token is exchanged for. HTTP requests and WebSockets both ask here, and nowhere else.
+ * Who may use the page: the host a browser thinks it talks to, the site a request comes from, the token, and
+ * the session that the token is exchanged for. HTTP requests and WebSockets both ask here, and nowhere else.
  */
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -13,7 +13,9 @@ interface AccessOptions {
   readonly fingerprint: string;
   /** Served over TLS, so addresses beyond loopback are served too. */
   readonly tls: boolean;
-  /** Names a browser may use for this node: those of a reverse proxy, or of the certificate. Without a port. */
+  /**
+   * Names a browser may use for this node: those of a reverse proxy, or of the certificate. Without a port.
+   */
   readonly hosts: readonly string[];
   /** Milliseconds since the epoch. */
   readonly now: () => number;
@@ -28,13 +30,19 @@ export interface Session {
 type AccessRefusal = { readonly status: number; readonly message: string };
 
 export interface Access {
-  /** Refuses requests with an unknown host or from another site, even with a valid session. Null: the request is allowed. */
+  /**
+   * Refuses requests with an unknown host or from another site, even with a valid session. Null: the request
+   * is allowed.
+   */
   judge(request: IncomingMessage): AccessRefusal | null;
   /** The session of a request, by its cookie or by the token as a program sends it. Null without one. */
   sessionOf(request: IncomingMessage): Session | null;
   /** Like `sessionOf`, for tools that accept only a URL: the URL may contain the token. */
   sessionOfTool(request: IncomingMessage): Session | null;
-  /** Exchanges the token, or an address that holds it, for the cookie of a new session. Null for any other text. */
+  /**
+   * Exchanges the token, or an address that holds it, for the cookie of a new session. Null for any other
+   * text.
+   */
   signIn(pasted: string, request: IncomingMessage): string | null;
   /** The cookie that prolongs a session in its second half; null before. */
   renew(session: Session, request: IncomingMessage): string | null;
@@ -80,24 +88,33 @@ export function createAccess(options: AccessOptions): Access {
 
 const loopbackNames = new Set(['localhost', '127.0.0.1', '[::1]']);
 
-/** DNS-rebinding protection: another site's name that resolves to this machine would make the page that site's own. */
+/**
+ * DNS-rebinding protection: another site's name that resolves to this machine would make the page that site's
+ * own.
+ */
 function judgeHost(host: string | undefined, tls: boolean, hosts: ReadonlySet<string>): AccessRefusal | null {
   const [, name] = /^(\[[0-9a-f:.]+\]|[a-z0-9._-]+)(?::\d{1,5})?$/.exec(host?.toLowerCase() ?? '') ?? [];
   if (name === undefined) return { status: 400, message: 'the request names no host' };
   if (loopbackNames.has(name) || hosts.has(name)) return null;
-  // Nobody can register an address as a name. Without TLS only loopback is listened on, and has the names above.
+  // Nobody can register an address as a name. Without TLS only loopback is listened on, and has the names
+  // above.
   if (tls && parseAddress(`${name}:1`) !== null) return null;
   const message =
     'this node does not answer to the name in the Host header: add it with --inspect-host if it is yours';
   return { status: 403, message };
 }
 
-/** Following a link to the page, from wherever it stands, changes nothing: the answer is for the person who clicked. */
+/**
+ * Following a link to the page, from wherever it stands, changes nothing: the answer is for the person who
+ * clicked.
+ */
 function isNavigation({ url = '/', method, headers }: IncomingMessage): boolean {
   return url.split('?', 1)[0] === '/' && method === 'GET' && headers.origin === undefined;
 }
 
-/** CSRF protection: what another site's page sends names that site as its origin, or is marked by the browser. */
+/**
+ * CSRF protection: what another site's page sends names that site as its origin, or is marked by the browser.
+ */
 function judgeSite({ headers }: IncomingMessage): AccessRefusal | null {
   const { origin, host } = headers;
   const [, authority] = /^https?:\/\/([^/]+)$/i.exec(origin ?? '') ?? [];
@@ -124,14 +141,17 @@ function tokenIn(pasted: string): string {
 }
 
 /**
- * A session is a signed cookie: the node remembers none, so a restart ends none and a flood of them fills no memory. Deleting the
- * token's file and starting the node again ends them all.
+ * A session is a signed cookie: the node remembers none, so a restart ends none and a flood of them fills no
+ * memory. Deleting the token's file and starting the node again ends them all.
  */
 export class Sessions {
   readonly #options: Pick<AccessOptions, 'token' | 'fingerprint' | 'now'>;
   readonly #name: string;
   readonly #ended = new Set<string>();
-  /** Expiry time by session id. Renewing the cookie also extends feeds that were opened with an earlier cookie. */
+  /**
+   * Expiry time by session id. Renewing the cookie also extends feeds that were opened with an earlier
+   * cookie.
+   */
   readonly #renewed = new Map<string, number>();
 
   constructor(options: Pick<AccessOptions, 'token' | 'fingerprint' | 'now'>) {
@@ -193,8 +213,9 @@ export class Sessions {
 }
 
 /**
- * `Lax`: a browser sends the cookie along when a link on another site leads to the page, and with nothing else that another site
- * does. `Strict` would leave it out there too, also after the redirect that sets it, and the page would ask for its token again.
+ * `Lax`: a browser sends the cookie along when a link on another site leads to the page, and with nothing
+ * else that another site does. `Strict` would leave it out there too, also after the redirect that sets it,
+ * and the page would ask for its token again.
  */
 const cookieAttributes = 'HttpOnly; SameSite=Lax';
 const cookiePattern = /^([A-Za-z0-9_-]{16})\.(\d{13,15})\.([A-Za-z0-9_-]{43})$/;

@@ -1,4 +1,7 @@
-/** The built page. Its files are listed once at the start, and nothing else is ever opened: a path leads nowhere else. */
+/**
+ * The built page. Its files are listed once at the start, and nothing else is ever opened: a path leads
+ * nowhere else.
+ */
 import { readdirSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import type { ServerResponse } from 'node:http';

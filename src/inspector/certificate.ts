@@ -1,4 +1,6 @@
-/** Reads the certificate of the page and its key, and tries a TLS handshake with them before anybody needs it. */
+/**
+ * Reads the certificate of the page and its key, and tries a TLS handshake with them before anybody needs it.
+ */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { duplexPair } from 'node:stream';
 import { connect, createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
@@ -33,7 +35,10 @@ export async function readCertificate({ certificate, key }: CertificateFiles): P
   return pem;
 }
 
-/** When the first certificate of a file is over; null while it is valid. Browsers warn, and a person may go on. */
+/**
+ * When the first certificate of a file is over; null while it is valid. Browsers warn, and a person may go
+ * on.
+ */
 export function expiredAt({ cert }: Certificate, nowMs: number): string | null {
   const { validTo } = new X509Certificate(cert);
   return Date.parse(validTo) < nowMs ? validTo : null;

@@ -1,6 +1,7 @@
 /**
- * The HTTP and WebSocket interface between the page and its server: types and constants, without any module of Node,
- * because the page imports this file. `contractVersion` lets a newer node detect an old page in a browser.
+ * The HTTP and WebSocket interface between the page and its server: types and constants, without any module
+ * of Node, because the page imports this file. `contractVersion` lets a newer node detect an old page in a
+ * browser.
  *
  *     GET    /?token=TOKEN   303 to /, with the session cookie         (what `seedling-ctl inspect` prints)
  *     POST   /session        {token} → 204, with the session cookie
@@ -14,8 +15,9 @@
  *     WS     /inspect        the messages of @statelyai/inspect, for tools of others
  *     GET    /metrics /healthz /readyz
  *
- * Everything but the last line needs a session. Without one the answer is 401, `{"error":{code:"unauthorized",…}}`; a foreign
- * Host or Origin gets 403, a body over the bound of a request 413. HTTP errors below /api have the shape of an operator's error.
+ * Everything but the last line needs a session. Without one the answer is 401,
+ * `{"error":{code:"unauthorized",…}}`; a foreign Host or Origin gets 403, a body over the bound of a request
+ * 413. HTTP errors below /api have the shape of an operator's error.
  */
 
 import type { ResultOf } from '../daemon/methods/index.ts';
@@ -41,7 +43,10 @@ export const contractVersion = 1;
 /** GET /api/about. */
 export interface About {
   readonly contract: number;
-  /** `node`: a running node. `trace`: no node; a simulation's trace is shown, and there is no feed and no request. */
+  /**
+   * `node`: a running node. `trace`: no node; a simulation's trace is shown, and there is no feed and no
+   * request.
+   */
   readonly mode: 'node' | 'trace';
   /** Only methods that read are answered; the others are refused with `unauthorized`. */
   readonly read_only: boolean;
@@ -60,8 +65,8 @@ export interface About {
 }
 
 /**
- * POST /api/request calls one method of the operator interface. The actor is always the session; an `actor` in the
- * request is ignored. Changes of the grove accept `expect_seq`, which the page always sends.
+ * POST /api/request calls one method of the operator interface. The actor is always the session; an `actor`
+ * in the request is ignored. Changes of the grove accept `expect_seq`, which the page always sends.
  */
 export interface OperatorRequest {
   readonly method: string;
@@ -75,19 +80,22 @@ export interface OperatorRefusal {
   readonly details?: { readonly [name: string]: Json };
 }
 
-// ── The feed. One WebSocket a page, one JSON object a message, each way. ────────────────────────────────────────────────────
+// ── The feed. One WebSocket a page, one JSON object a message, each way.
+// ────────────────────────────────────────────────────
 
 /**
- * `events`: the node's event log. `machines`: what the actors do. `convergence`: who reached which version when. Nothing is
- * sent, nor made, for a channel nobody subscribes to: unsubscribe when a view is left, or the page hidden.
+ * `events`: the node's event log. `machines`: what the actors do. `convergence`: who reached which version
+ * when. Nothing is sent, nor made, for a channel nobody subscribes to: unsubscribe when a view is left, or
+ * the page hidden.
  */
 export type FeedChannel = 'events' | 'machines' | 'convergence';
 
 /** At most 4 KiB each. Anything else closes the feed with `feedCloseCodes.badRequest`. */
 export type FeedRequest =
   /**
-   * `since`: the id of the last event received. Empty: start with the oldest stored event. Null or absent: new
-   * events only. `newest`: of the stored events only the last `newestEventsMax`, and as many routine ones.
+   * `since`: the id of the last event received. Empty: start with the oldest stored event. Null or absent:
+   * new events only. `newest`: of the stored events only the last `newestEventsMax`, and as many routine
+   * ones.
    */
   | {
       readonly type: 'subscribe';
@@ -117,7 +125,10 @@ export const routineEventTypes: ReadonlySet<string> = new Set([
   'grove.payload-received',
 ]);
 
-/** About 20 frames a second at most; one frame has at most `feedFrameRecordsMax` records. `now`: the server's clock, ms. */
+/**
+ * About 20 frames a second at most; one frame has at most `feedFrameRecordsMax` records. `now`: the server's
+ * clock, ms.
+ */
 export type FeedFrame =
   /** The first frame. */
   | { readonly type: 'hello'; readonly contract: number; readonly now: number }
@@ -125,18 +136,24 @@ export type FeedFrame =
   | { readonly type: 'events'; readonly now: number; readonly events: readonly (EventRecord | EventGap)[] }
   /** All stored events were sent. Later events are new. */
   | { readonly type: 'events.caught-up'; readonly now: number }
-  /** All actors that run, as they are now: the first frame of `machines`, and again after records were lost. Replaces what was known. */
+  /**
+   * All actors that run, as they are now: the first frame of `machines`, and again after records were lost.
+   * Replaces what was known.
+   */
   | {
       readonly type: 'actors';
       readonly now: number;
       readonly next: number;
       readonly actors: readonly ActorRecord[];
-      /** In the first frame: the newest records, and the newest version's way through this node. `actors` has later states. */
+      /**
+       * In the first frame: the newest records, and the newest version's way through this node. `actors` has
+       * later states.
+       */
       readonly past?: Past;
     }
   /**
-   * Records in order. `first` is the first record's number. `lost` earlier records were dropped because this page
-   * read too slowly; an `actors` frame then comes before this one.
+   * Records in order. `first` is the first record's number. `lost` earlier records were dropped because this
+   * page read too slowly; an `actors` frame then comes before this one.
    */
   | {
       readonly type: 'records';
@@ -153,7 +170,10 @@ export type FeedFrame =
   | { readonly type: 'reached'; readonly now: number; readonly marks: readonly ReachedMark[] }
   /** The first answer to a query, or its difference from the previous one. */
   | { readonly type: 'answer'; readonly id: number; readonly patch: Patch }
-  /** All queries were read, and the answers that changed were sent. `refreshed` is the newest `refresh` that came before. */
+  /**
+   * All queries were read, and the answers that changed were sent. `refreshed` is the newest `refresh` that
+   * came before.
+   */
   | {
       readonly type: 'round';
       readonly now: number;
@@ -164,7 +184,9 @@ export type FeedFrame =
   /** The next round is not due yet. */
   | { readonly type: 'pause'; readonly now: number };
 
-/** A page with queries is sent `round` or `pause` at least this often. One that misses both shows old data. */
+/**
+ * A page with queries is sent `round` or `pause` at least this often. One that misses both shows old data.
+ */
 export const beatMs = 3_000;
 
 /** Turns one JSON value into another. The value of a query is an `OperatorAnswer`. */
@@ -234,13 +256,19 @@ export type StateValue = string | { readonly [state: string]: StateValue };
 
 export type MachineRecord = ActorStarted | ActorEnded | EventSent | StepTaken;
 
-/** What happened before a page subscribed: the last publish, the last failures and the newest records, in order. */
+/**
+ * What happened before a page subscribed: the last publish, the last failures and the newest records, in
+ * order.
+ */
 export interface Past {
   /** A `gap` stands for records that are not kept. It has the time of the record after it. */
   readonly records: readonly (MachineRecord | (RecordBase & { readonly kind: 'gap' }))[];
   /** The actors that the records name, as each was first seen. Some have ended. */
   readonly actors: readonly ActorRecord[];
-  /** When the node began to record, and the newest failures that its event log has from before. Absent in a past that is only a gap. */
+  /**
+   * When the node began to record, and the newest failures that its event log has from before. Absent in a
+   * past that is only a gap.
+   */
   readonly beginning?: { readonly at: number; readonly failures: readonly EventRecord[] };
 }
 
@@ -262,21 +290,24 @@ type ActorEnded = RecordBase & {
 type EventSent = RecordBase & {
   readonly kind: 'event';
   /**
-   * The sender. Null for events from outside the actors, such as an operator's request. The same as `to` for a
-   * delayed event that an actor sent to itself.
+   * The sender. Null for events from outside the actors, such as an operator's request. The same as `to` for
+   * a delayed event that an actor sent to itself.
    */
   readonly from: string | null;
   readonly to: string;
   readonly event: ShownEvent;
 };
 
-/** `type`, and those fields of the event that may be shown. Long ones are cut; `hidden` names those left out. */
+/**
+ * `type`, and those fields of the event that may be shown. Long ones are cut; `hidden` names those left out.
+ */
 export type ShownEvent = { readonly type: string; readonly hidden?: readonly string[] } & {
   readonly [field: string]: Json;
 };
 
 /**
- * A statechart handled an event and is now in state `value`. `transitions` is empty when the event changed nothing.
+ * A statechart handled an event and is now in state `value`. `transitions` is empty when the event changed
+ * nothing.
  */
 export type StepTaken = RecordBase & {
   readonly kind: 'step';
@@ -315,7 +346,10 @@ export const gossipRowsMax = 9;
 /** The link with one peer, or without a fingerprint the links with `count` peers that are alike. */
 export type PeerRow<Kind> = Kind & { readonly fingerprint: string | null; readonly count: number };
 
-/** One direction of a link: its receiver chooses the mode. `newest` is what this node did with the newest version there. */
+/**
+ * One direction of a link: its receiver chooses the mode. `newest` is what this node did with the newest
+ * version there.
+ */
 type TreeRow = PeerRow<{
   readonly mode: 'eager' | 'lazy';
   readonly newest: TreeView['links'][number]['newest'];
@@ -348,7 +382,8 @@ export interface ArmedDelay {
 export interface Publish {
   readonly seq: number;
   /**
-   * When this node applied the version, in ms since the epoch. Null while only peers have applied the version.
+   * When this node applied the version, in ms since the epoch. Null while only peers have applied the
+   * version.
    */
   readonly at: number | null;
   readonly reached: readonly { readonly fingerprint: string; readonly at: number }[];
@@ -361,12 +396,16 @@ export interface ReachedMark {
   readonly at: number;
 }
 
-// ── Queries that only the page has. They say about thousands of members what fits on a screen. ─────────────────────────────
+// ── Queries that only the page has. They say about thousands of members what fits on a screen.
+// ─────────────────────────────
 
 export type PageQuery =
   '/page/standing' | '/page/members' | '/page/names' | '/page/tokens' | '/page/links' | '/page/former';
 
-/** How a member stands, worst first. Finer than `MemberStatus.state`: `lost` is off, `undid` failing, `probation` and `window` applying, `follows` up to date. */
+/**
+ * How a member stands, worst first. Finer than `MemberStatus.state`: `lost` is off, `undid` failing,
+ * `probation` and `window` applying, `follows` up to date.
+ */
 export const statusCategories = [
   'lost',
   'undid',
@@ -405,7 +444,10 @@ export const categoryWords: { readonly [category in StatusCategory]: readonly [o
     revoked: ['revoked', 'revoked'],
   };
 
-/** An entry of `/page/names`, which lists all members, and of `/page/former`, which lists those that were revoked. */
+/**
+ * An entry of `/page/names`, which lists all members, and of `/page/former`, which lists those that were
+ * revoked.
+ */
 export interface MemberName {
   readonly fingerprint: string;
   readonly label: string;
@@ -435,7 +477,9 @@ export interface GroveStanding {
     readonly text: string;
     readonly author: string | null;
   }[];
-  /** The newest version that changed params; null when there is no recent one, or its undo would be refused. */
+  /**
+   * The newest version that changed params; null when there is no recent one, or its undo would be refused.
+   */
   readonly change: number | null;
   /** On the leader: the trial that runs, or that the newest version ended. */
   readonly trial: Pick<TrialStatus, 'id' | 'state' | 'verdict' | 'text'> | null;
@@ -468,7 +512,10 @@ export const findCharactersMax = 100;
 /** Fewer digits of a fingerprint would find members by chance. */
 export const fingerprintDigitsMin = 6;
 
-/** `/page/members`: a part of the members that match, worst first and then in the natural order of their labels. */
+/**
+ * `/page/members`: a part of the members that match, worst first and then in the natural order of their
+ * labels.
+ */
 export interface MembersPage {
   /** Of the members that match everything but `state`. */
   readonly counts: CategoryCounts;

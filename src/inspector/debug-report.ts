@@ -10,7 +10,10 @@ import { contextOf } from './feed/records.ts';
 /** Records in one report, the newest. */
 const recordsMax = 1_000;
 
-/** Collects data for this long. Earlier events and timers of statecharts are included only when the inspector runs. */
+/**
+ * Collects data for this long. Earlier events and timers of statecharts are included only when the inspector
+ * runs.
+ */
 export async function reportMachines(
   parts: {
     readonly supervisor: unknown;

@@ -44,7 +44,10 @@ export async function openDoor(
   });
 }
 
-/** As `openDoor`, for `--metrics`: plain HTTP at any address, because no token travels and nothing can be changed. */
+/**
+ * As `openDoor`, for `--metrics`: plain HTTP at any address, because no token travels and nothing can be
+ * changed.
+ */
 export function openMetricsDoor(
   options: Pick<DoorOptions, 'address' | 'log' | 'clock'>,
   load: () => Promise<Answering>,
@@ -53,7 +56,10 @@ export function openMetricsDoor(
   return accept({ ...options, hosts: [], tls: null }, naming, load);
 }
 
-/** Tests the page's address and certificate without listening, and returns the certificate. Throws `InspectorError`. */
+/**
+ * Tests the page's address and certificate without listening, and returns the certificate. Throws
+ * `InspectorError`.
+ */
 export async function checkDoor(options: Pick<DoorOptions, 'address' | 'tls'>): Promise<Certificate | null> {
   checkAddress(options);
   return options.tls === null ? null : readCertificate(options.tls);
@@ -96,8 +102,8 @@ async function accept(options: DoorOptions, naming: Naming, load: () => Promise<
 }
 
 /**
- * Requires TLS for addresses other than loopback, because the page can change the grove and its token travels with
- * the requests.
+ * Requires TLS for addresses other than loopback, because the page can change the grove and its token travels
+ * with the requests.
  */
 function checkAddress({ address, tls }: Pick<DoorOptions, 'address' | 'tls'>): void {
   const parsed = parseAddress(address, 0);

@@ -24,7 +24,10 @@ export const recordsKept = 4_096;
 export const pastBytesMax = 524_288;
 /** Failures of each kind that are kept beside the newest records. */
 export const failuresKept = 32;
-/** How many records are kept since the start of the last publish: in total, and from before its version was verified. */
+/**
+ * How many records are kept since the start of the last publish: in total, and from before its version was
+ * verified.
+ */
 export const publishRecordsMax = 1_000;
 export const publishLeadRecordsMax = 100;
 /** Events of the log in one frame. */
@@ -55,10 +58,15 @@ export const busyRoundMsMin = 250;
 export const idleRoundMsMin = 2_000;
 /** Longest time between two rounds. */
 export const roundMsMax = 30_000;
-/** The pause after a round is this many times the round's processor time: 10 % of a core after a change, and else 0.3 %. */
+/**
+ * The pause after a round is this many times the round's processor time: 10 % of a core after a change, and
+ * else 0.3 %.
+ */
 export const busyPauseFactor = 10;
 export const idlePauseFactor = 300;
-/** After a link has closed, which may be an outage: 3 % of a core in a grove whose links come and go all day. */
+/**
+ * After a link has closed, which may be an outage: 3 % of a core in a grove whose links come and go all day.
+ */
 export const closedLinkPauseFactor = 30;
 /** Rounds are frequent for this long after a change. */
 export const busyMs = 10_000;

@@ -24,7 +24,10 @@ export async function answerMonitoring(
   answerText(response, ok ? 200 : 503, `${state}\n`, 'text/plain; charset=utf-8');
 }
 
-/** The routes of `--metrics`. They ask for no token: the answers hold counts, codes and names, and change nothing. */
+/**
+ * The routes of `--metrics`. They ask for no token: the answers hold counts, codes and names, and change
+ * nothing.
+ */
 export function monitoringRoutes(metrics: Metrics, log: InspectorLog) {
   return (request: IncomingMessage, response: ServerResponse): void => {
     const [path = '/'] = (request.url ?? '/').split('?', 1);

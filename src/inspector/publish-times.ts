@@ -1,6 +1,6 @@
 /**
- * Counts the durations of publishes as they happen, so that every reader gets the same histogram. The Prometheus
- * library loads with the first scrape and could not take over earlier counts.
+ * Counts the durations of publishes as they happen, so that every reader gets the same histogram. The
+ * Prometheus library loads with the first scrape and could not take over earlier counts.
  */
 import type { Execute } from '../node/operator/index.ts';
 import type { Clock } from '../node/ports/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Defines the metrics. Each scrape gets a registry of its own. Only members and apps in trouble have series of
- * their own, so the number of series does not grow with a healthy grove.
+ * Defines the metrics. Each scrape gets a registry of its own. Only members and apps in trouble have series
+ * of their own, so the number of series does not grow with a healthy grove.
  */
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { FleetTroubles } from '../deploy/operate/contract/fleet-results.ts';
@@ -53,7 +53,10 @@ const statuses: { readonly [State in MemberStatus['state']]: true } = {
   revoked: true,
 };
 
-/** Names follow https://prometheus.io/docs/practices/naming: base units, `_total` for what only rises, `_info` for facts. */
+/**
+ * Names follow https://prometheus.io/docs/practices/naming: base units, `_total` for what only rises, `_info`
+ * for facts.
+ */
 export function createRegistry(parts: MetricsParts, values: MetricValues): Registry {
   const registry = new Registry();
   const registers = [registry];

@@ -1,6 +1,7 @@
 /**
- * The server of `seedling-ctl page`. It has the files, sessions and guards of `--inspect`, and passes each request and each feed
- * to a node over the operator interface. The node judges them by the operator's key, so this server decides no rights.
+ * The server of `seedling-ctl page`. It has the files, sessions and guards of `--inspect`, and passes each
+ * request and each feed to a node over the operator interface. The node judges them by the operator's key, so
+ * this server decides no rights.
  */
 import { randomBytes } from 'node:crypto';
 import type { MethodName, ResultOf } from '../daemon/methods/index.ts';
@@ -39,7 +40,8 @@ export async function serveRemotePage({ node, port, clock, log }: RemotePageOpti
   const cookieOwner = randomBytes(8).toString('hex');
   const subject: Subject = {
     identity: await describe(node),
-    // Only the method and its params are passed on: the node would believe an actor that an admin's request names.
+    // Only the method and its params are passed on: the node would believe an actor that an admin's request
+    // names.
     answer: async (bytes) => {
       const request = parseRequest(bytes);
       return request.ok

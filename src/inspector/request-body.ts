@@ -23,8 +23,9 @@ export function readBody(request: IncomingMessage, bytesMax: number): Promise<Bu
 }
 
 /**
- * Runs `callBack` when the rest of the request's body has arrived and was discarded; at once for a request without a body.
- * A server that answers and closes while the client still sends resets the connection, and the client never reads the answer.
+ * Runs `callBack` when the rest of the request's body has arrived and was discarded; at once for a request
+ * without a body. A server that answers and closes while the client still sends resets the connection, and
+ * the client never reads the answer.
  */
 export function afterBody(request: IncomingMessage, callBack: () => void): void {
   const { headers } = request;

@@ -168,7 +168,10 @@ async function requestBytesMax(answer: NonNullable<Subject['answer']>, session: 
   return isCapacity(capacity) ? operatorLimitsOf(capacity).requestBytesMax : bodyBytesMax;
 }
 
-/** The text in one field of a JSON body; null for any other body. It reads all that a node reads, or a long request would pass a read-only page unseen. */
+/**
+ * The text in one field of a JSON body; null for any other body. It reads all that a node reads, or a long
+ * request would pass a read-only page unseen.
+ */
 function textField(body: Buffer, name: string): string | null {
   const read = parseStrictJson(body, highestLimits);
   const value = read.ok && isObject(read.value) ? read.value[name] : null;

@@ -18,7 +18,10 @@ export interface Subject {
   readonly metrics?: Metrics;
   /** Absent for a running node. */
   readonly traceFile?: string;
-  /** Only for a node in another process. `broadcaster` and `metrics` are then absent, and the functions can throw `NodeUnreachable`. */
+  /**
+   * Only for a node in another process. `broadcaster` and `metrics` are then absent, and the functions can
+   * throw `NodeUnreachable`.
+   */
   readonly remote?: RemoteNode;
 }
 

@@ -2,7 +2,10 @@
 import { throwUncaught } from '../../actors/index.ts';
 import type { Clock, NodeLog } from '../node/ports/index.ts';
 
-/** Wraps a callback of the host program: its error becomes the program's uncaught exception, and does not reach the node's step. */
+/**
+ * Wraps a callback of the host program: its error becomes the program's uncaught exception, and does not
+ * reach the node's step.
+ */
 export function apart<Given extends unknown[]>(clock: Clock, callback: (...given: Given) => void) {
   return (...given: Given): void => {
     try {

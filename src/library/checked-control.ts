@@ -12,9 +12,10 @@ export interface NodeControl {
   members(): Result<readonly { fingerprint: string; label: string }[], Refusal>;
   params(): Result<readonly ParamStatus[], Refusal>;
   /**
-   * Delivers events after `since` (null: only new ones; empty: everything that is kept), in order, until `close` is called.
-   * `deliver` returns false when the reader is full: it has taken that delivery and is given no other one until
-   * `pull` of the returned handle is called. `deliver` may be called before `subscribe` returns.
+   * Delivers events after `since` (null: only new ones; empty: everything that is kept), in order, until
+   * `close` is called. `deliver` returns false when the reader is full: it has taken that delivery and is
+   * given no other one until `pull` of the returned handle is called. `deliver` may be called before
+   * `subscribe` returns.
    */
   subscribe(
     since: string | null,

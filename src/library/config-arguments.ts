@@ -4,7 +4,10 @@ import type { Apply, ConfigOptions, ConfigSchemas, ValueSchema } from './config-
 
 export const timeoutMsMax = 3_600_000;
 
-/** Returns the keys of the schemas, and the options with their defaults. `isPattern` tells which keys need not be names. */
+/**
+ * Returns the keys of the schemas, and the options with their defaults. `isPattern` tells which keys need not
+ * be names.
+ */
 export function checkArguments(
   schemas: ConfigSchemas,
   apply: Apply,
@@ -44,7 +47,10 @@ function schemaEntries(schemas: ConfigSchemas): readonly [string, ValueSchema][]
   return [...new Set(keys)].map((key) => [key, whole]);
 }
 
-/** The property names of a JSON Schema, including those in the branches of unions and intersections, and behind references into `$defs`. */
+/**
+ * The property names of a JSON Schema, including those in the branches of unions and intersections, and
+ * behind references into `$defs`.
+ */
 function keysOf(root: unknown): readonly string[] {
   // A set visits each part once, also where a definition refers to itself.
   const parts = new Set([root]);

@@ -38,7 +38,10 @@ type TextNeeded<Names extends PropertyKey> = [Names] extends [never]
   ? unknown
   : { readonly [Name in Names]: 'a value is a text, so its schema must take one' };
 
-/** The keys whose schema accepts no text, in every branch of a union. A key that must be absent in its branch is not counted. */
+/**
+ * The keys whose schema accepts no text, in every branch of a union. A key that must be absent in its branch
+ * is not counted.
+ */
 type KeysWithoutText<Input> = Input extends object
   ? keyof { [Name in keyof Input as TakesText<Input[Name]> extends true ? never : Name]: unknown }
   : never;
@@ -70,9 +73,10 @@ export interface ConfigOptions {
 }
 
 /**
- * Resolves when the program has accepted a set of values. `apply` gets each set that fits the schemas, also the first, and refuses it
- * by throwing. Its `signal` aborts when the time is over, when newer values have come, and when the config stops. A function that it returns
- * is its clean-up, which runs when a later call has been accepted, and at the stop.
+ * Resolves when the program has accepted a set of values. `apply` gets each set that fits the schemas, also
+ * the first, and refuses it by throwing. Its `signal` aborts when the time is over, when newer values have
+ * come, and when the config stops. A function that it returns is its clean-up, which runs when a later call
+ * has been accepted, and at the stop.
  */
 export type NodeConfig = <Schemas extends ConfigSchemas>(
   schemas: Schemas & ReadingText<Schemas>,

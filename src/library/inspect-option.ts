@@ -1,6 +1,7 @@
 /**
- * The type of the option `inspect`. A program's own XState may be another release than Grove's, and the types of two releases never
- * match, because their classes have private members. So any function is accepted, and one written in place still gets typed events.
+ * The type of the option `inspect`. A program's own XState may be another release than Grove's, and the types
+ * of two releases never match, because their classes have private members. So any function is accepted, and
+ * one written in place still gets typed events.
  */
 import { type InspectionEvent, type Observer, toObserver } from 'xstate';
 

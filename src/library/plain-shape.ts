@@ -1,7 +1,12 @@
-/** Checks which fields of a value are texts, numbers and lists. A program in JavaScript has no compiler to do so. */
+/**
+ * Checks which fields of a value are texts, numbers and lists. A program in JavaScript has no compiler to do
+ * so.
+ */
 import { type Refused, refuseField } from '../node/protocol/index.ts';
 
-/** A check, a list of one shape, or the fields of an object. A field whose name ends with `?` may be left out. */
+/**
+ * A check, a list of one shape, or the fields of an object. A field whose name ends with `?` may be left out.
+ */
 export type Shape = Check | [Shape] | Fields;
 export type Fields = { readonly [field: string]: Shape };
 type Check = (value: unknown, path: string) => Refused | null;

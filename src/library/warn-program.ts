@@ -1,10 +1,16 @@
-/** Warnings that a program must not miss, because its node has no values to give, or not the ones that it expects. */
+/**
+ * Warnings that a program must not miss, because its node has no values to give, or not the ones that it
+ * expects.
+ */
 import type { GroveSystem } from '../../actors/index.ts';
 import type { NodeLog } from '../node/ports/index.ts';
 
 export type WarnProgram = (message: string, fields?: object) => void;
 
-/** Writes to `log`. Where the program has `given` no log that takes warnings, Node prints the message and the field `detail` on stderr. */
+/**
+ * Writes to `log`. Where the program has `given` no log that takes warnings, Node prints the message and the
+ * field `detail` on stderr.
+ */
 export function programWarner(
   given: { readonly dataDir: string; readonly log?: NodeLog | undefined },
   log: Pick<NodeLog, 'warn'>,

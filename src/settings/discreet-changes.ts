@@ -1,4 +1,7 @@
-/** Plain values that look like passwords: a file is often applied by a CI job, whose log more people read than the grove. */
+/**
+ * Plain values that look like passwords: a file is often applied by a CI job, whose log more people read than
+ * the grove.
+ */
 
 import { secretIn } from '../support/text/index.ts';
 
@@ -11,7 +14,10 @@ interface ValueChange {
 
 export type ShownChange<Change> = Change & { readonly hidden?: true };
 
-/** Empties both values of such a change, and marks it as `hidden`. So also the plain value that a secret replaces. */
+/**
+ * Empties both values of such a change, and marks it as `hidden`. So also the plain value that a secret
+ * replaces.
+ */
 export function withoutSecretLooks<Change extends ValueChange>(
   changes: readonly Change[],
   secrets: readonly string[],

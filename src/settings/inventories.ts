@@ -1,4 +1,7 @@
-/** Recognises lists of machines that are given in place of a params file. Each problem ends a sentence that begins with "file". */
+/**
+ * Recognises lists of machines that are given in place of a params file. Each problem ends a sentence that
+ * begins with "file".
+ */
 
 /** Only the beginning of a file is looked at. */
 const linesMax = 50;

@@ -1,4 +1,7 @@
-/** Reads the text that `grove apply` is given. Its content tells the form: a params file with levels, a .env file, or a flat map. */
+/**
+ * Reads the text that `grove apply` is given. Its content tells the form: a params file with levels, a .env
+ * file, or a flat map.
+ */
 import { isMap } from 'yaml';
 import { capacityBytesMax, capacityOf, paramNameOf, paramsMax } from '../node/protocol/index.ts';
 import type { Payload, Result } from '../node/protocol/types.ts';
@@ -21,7 +24,10 @@ interface ParseOptions {
   readonly flatten?: boolean | undefined;
   /** The version in force, whose lists of records `flatten` leaves whole. */
   readonly payload?: Payload | undefined;
-  /** The environment of the command that reads a .env file. Absent when the leader parses a text that was sent to it. */
+  /**
+   * The environment of the command that reads a .env file. Absent when the leader parses a text that was sent
+   * to it.
+   */
   readonly environment?: Environment;
   /** The text of the table that the file names, or why there is none. Absent: such a file is refused. */
   readonly readTable?: (path: string) => Result<string, string>;
@@ -29,7 +35,10 @@ interface ParseOptions {
 
 /** Room for every param a grove can have, whole. */
 const fileBytesMax = capacityBytesMax;
-/** Fields and items of lists. The most values that fit a payload of the default size need 15,000, and each place in a group needs one. */
+/**
+ * Fields and items of lists. The most values that fit a payload of the default size need 15,000, and each
+ * place in a group needs one.
+ */
 const entriesDefaultMax = 32_768;
 /** A member's value takes 120 bytes or more of a payload, and three fields of a file. */
 const bytesPerEntryMin = 40;
@@ -78,7 +87,10 @@ function parseText(text: string, options: ParseOptions): ParsedSettings {
 }
 
 // g[impl capacity.bounds]
-/** The limit on a params file's entries. With `members`, it grows with the grove's capacity, or the highest capacity without a payload. */
+/**
+ * The limit on a params file's entries. With `members`, it grows with the grove's capacity, or the highest
+ * capacity without a payload.
+ */
 function entriesMaxOf(text: string, { payload }: ParseOptions): number {
   if (!/\bmembers["']?\s*:/.test(text)) return entriesDefaultMax;
   const capacityBytes = payload ? capacityOf(payload) : capacityBytesMax;
@@ -106,7 +118,10 @@ function looksSecret(lines: readonly string[]): boolean {
   return holdsSecret(paramNameOf(name), value, /^\s*[-[#]/.test(value));
 }
 
-/** The remarks on YAML's syntax, which have a column, quote the text. This one stands in for them on a line with a secret. */
+/**
+ * The remarks on YAML's syntax, which have a column, quote the text. This one stands in for them on a line
+ * with a secret.
+ */
 export function unquoted(found: FileProblem): FileProblem {
   if (found.column === undefined) return found;
   const problem =

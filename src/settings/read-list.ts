@@ -3,7 +3,10 @@ import { isAlias, isMap, isScalar, isSeq, type YAMLSeq } from 'yaml';
 import { isExactNumber, recordDepthMax } from '../node/protocol/index.ts';
 import { isEmpty, offset, textOf, type YamlFile } from '../support/text/yaml/index.ts';
 
-/** Reports to `yaml` the first item that cannot be one line, and then returns nothing. No message quotes an item. */
+/**
+ * Reports to `yaml` the first item that cannot be one line, and then returns nothing. No message quotes an
+ * item.
+ */
 export function readList(
   yaml: YamlFile,
   list: YAMLSeq,
@@ -29,7 +32,9 @@ export function readList(
   return [{ value: lines.join('\n'), list: { lastLine: yaml.lineAt(end) } }];
 }
 
-/** A scalar stays the text that was typed: it is a number or a truth value only where JSON spells it the same. */
+/**
+ * A scalar stays the text that was typed: it is a number or a truth value only where JSON spells it the same.
+ */
 function jsonOf(node: unknown, depth: number): string | null {
   if (isEmpty(node)) return 'null';
   if (isScalar(node)) {

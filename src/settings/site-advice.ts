@@ -19,7 +19,9 @@ type Plan = Required<SettingsPlan>;
 /** The members that one command names. */
 const namedMax = 10;
 
-/** Null if the file may be applied without the sites that have not joined. `name`: of the file, for its lines. */
+/**
+ * Null if the file may be applied without the sites that have not joined. `name`: of the file, for its lines.
+ */
 export function refuseNotJoined(plan: Plan, accepting: Accepting, name: string | null): Refused | null {
   const { notJoined, strangers, mistaken } = plan;
   if (notJoined.length === 0) return null;
@@ -46,7 +48,10 @@ export function siteNotes({ notJoined, unnamedOfTokens }: Plan): readonly string
   ];
 }
 
-/** A closed site is still a member, and cannot confirm the loss of its values. Null if the file drops no member. */
+/**
+ * A closed site is still a member, and cannot confirm the loss of its values. Null if the file drops no
+ * member.
+ */
 export function closingAdvice({ dropped }: Plan): Wording | null {
   if (dropped.length === 0) return null;
   const named =

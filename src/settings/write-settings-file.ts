@@ -1,4 +1,7 @@
-/** Writes the params and groups of a version as a file. Reading it gives exactly the same groups, kinds and values. */
+/**
+ * Writes the params and groups of a version as a file. Reading it gives exactly the same groups, kinds and
+ * values.
+ */
 import { Document, Scalar, visit } from 'yaml';
 import {
   allValues,
@@ -22,7 +25,10 @@ interface Levels {
   readonly members: readonly { readonly name: string; readonly set: readonly PlainParam[] }[];
 }
 
-/** Fields of all records that are written as maps. With more, the file could have more entries than `apply` reads. */
+/**
+ * Fields of all records that are written as maps. With more, the file could have more entries than `apply`
+ * reads.
+ */
 const recordEntriesMax = 8_000;
 
 /**
@@ -82,7 +88,10 @@ export function writeSettingsFile(
   return document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.MAX_SAFE_INTEGER });
 }
 
-/** The values that `apply` makes of lists of maps. A value in another layout stays text, or applying the file would change it. */
+/**
+ * The values that `apply` makes of lists of maps. A value in another layout stays text, or applying the file
+ * would change it.
+ */
 function recordLists(params: readonly PlainParam[]): ReadonlyMap<PlainParam, readonly ListRecord[]> {
   const lists = new Map<PlainParam, readonly ListRecord[]>();
   let entries = 0;
@@ -121,7 +130,10 @@ function memberNames({ members }: Payload): (fingerprint: string) => string {
   };
 }
 
-/** `clinic-2` comes before `clinic-10`. No collator: its order depends on the version of Node, and a file in git must not. */
+/**
+ * `clinic-2` comes before `clinic-10`. No collator: its order depends on the version of Node, and a file in
+ * git must not.
+ */
 function compareLabels(left: string, right: string): number {
   const padded = (label: string) =>
     `${label.replace(/\d+/g, (digits) => digits.padStart(20, '0'))}\0${label}`;
@@ -134,7 +146,10 @@ function labelScalar(label: string): Scalar<string> {
   return scalar;
 }
 
-/** Several plain lines are easiest to edit in a block, which cannot hold blanks at the end of a line and odd characters. */
+/**
+ * Several plain lines are easiest to edit in a block, which cannot hold blanks at the end of a line and odd
+ * characters.
+ */
 function valueScalar(value: string): Scalar<string> {
   const scalar = new Scalar(value);
   const isPlain = /^\S.*\n/.test(value) && !/[^\S\n]\n|[^\S\n]$|\n\n$|[^\P{C}\n]|[\u2028\u2029]/u.test(value);

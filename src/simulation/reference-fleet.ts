@@ -1,6 +1,7 @@
 /**
- * The reference fleet, by which capacity is measured: ten signed recipes and five shared secrets, and for each site three own values
- * and one own secret. Benchmarks, tests and scenarios publish these changes, so that their figures are about the same grove.
+ * The reference fleet, by which capacity is measured: ten signed recipes and five shared secrets, and for
+ * each site three own values and one own secret. Benchmarks, tests and scenarios publish these changes, so
+ * that their figures are about the same grove.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -17,7 +18,10 @@ export interface FleetChange {
 
 type AppSigner = Pick<Signer, 'publicKey' | 'sign'>;
 
-/** The files in docs/recipes, by the names of their apps. None has a source, so the figures are those of a grove without files. */
+/**
+ * The files in docs/recipes, by the names of their apps. None has a source, so the figures are those of a
+ * grove without files.
+ */
 const recipes = {
   backup: 'backup',
   chrony: 'chrony',
@@ -45,7 +49,10 @@ export function sharedSettings(signer: AppSigner): FleetChange {
   return { change: { kind: 'settings', set, secrets }, secretValues: sharedSecrets.map(secretOf) };
 }
 
-/** The own values and secrets of the members with these fingerprints, which are the sites `firstNumber` and onwards. */
+/**
+ * The own values and secrets of the members with these fingerprints, which are the sites `firstNumber` and
+ * onwards.
+ */
 export function siteSettings(fingerprints: readonly string[], firstNumber: number): FleetChange {
   const set = fingerprints.flatMap((on, index) => {
     const number = firstNumber + index;
@@ -61,7 +68,10 @@ export function siteSettings(fingerprints: readonly string[], firstNumber: numbe
   return { change: { kind: 'settings', set, secrets }, secretValues: fingerprints.map(secretOf) };
 }
 
-/** The value of a shared secret by its name, or of a site's own by its fingerprint. It has the form of a WireGuard key. */
+/**
+ * The value of a shared secret by its name, or of a site's own by its fingerprint. It has the form of a
+ * WireGuard key.
+ */
 export function secretOf(owner: string): string {
   return createHash('sha256').update(owner).digest('base64');
 }

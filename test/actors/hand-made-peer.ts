@@ -1,4 +1,6 @@
-/** A member controlled by a test: it has the key of a node that is not running, and sends the test's messages. */
+/**
+ * A member controlled by a test: it has the key of a node that is not running, and sends the test's messages.
+ */
 import type { Link } from '../../src/node/ports/transport.ts';
 import { digestPayload, signPayload } from '../../src/node/protocol/index.ts';
 import type { Json } from '../../src/node/protocol/types.ts';
@@ -82,7 +84,10 @@ export class HandMadePeer {
   }
 }
 
-/** The payload a node holds with some fields changed, signed with the key of another node: the leader's, mostly. */
+/**
+ * The payload a node holds with some fields changed, signed with the key of another node: the leader's,
+ * mostly.
+ */
 export function forged(node: TestNode, change: Fields, signer = signerOf(1)) {
   const payload: Fields = { ...node.store.membership()?.signed.payload, ...change };
   return {

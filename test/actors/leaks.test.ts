@@ -23,7 +23,8 @@ function held(node: TestNode) {
 }
 
 /**
- * The timers of the next dialling round, of the watch for sleep and network changes, and of saving the address book.
+ * The timers of the next dialling round, of the watch for sleep and network changes, and of saving the
+ * address book.
  */
 const timersAtRestMax = 8;
 

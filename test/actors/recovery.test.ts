@@ -30,8 +30,8 @@ async function withBackup(seq: number) {
 }
 
 /**
- * Four nodes hold version 5. Then the leader and two members lose power, and only `keeper` has that version: the others'
- * directories are copies from before it, the members' taken while they ran.
+ * Four nodes hold version 5. Then the leader and two members lose power, and only `keeper` has that version:
+ * the others' directories are copies from before it, the members' taken while they ran.
  */
 async function afterPowerCut() {
   const running = [grove.directory(), grove.directory(), grove.directory(), grove.directory()];

@@ -53,8 +53,8 @@ it('a leader that its standby removed takes the grove back only when told that i
 });
 
 /**
- * The founder is off, and has been replaced and revoked. Only `informed` runs, which has skipped the removal and so cannot send it.
- * `stale` is the directory of a member that has been off since before the takeover.
+ * The founder is off, and has been replaced and revoked. Only `informed` runs, which has skipped the removal
+ * and so cannot send it. `stale` is the directory of a member that has been off since before the takeover.
  */
 async function revokedWithoutProof() {
   const [first, other, stale] = [grove.directory(), grove.directory(), grove.directory()];

@@ -115,7 +115,8 @@ describe('an actor that fails is replaced', () => {
       expect(statuses, name).not.toContain('active');
       expect(node.system.enrolments.peers(), name).toHaveLength(links.length);
       expect(node.system.linkCount(), name).toBe(links.length);
-      // A new dial loop begins its first round before it hears of the links, and the newer of two links stays.
+      // A new dial loop begins its first round before it hears of the links, and the newer of two links
+      // stays.
       const rereads = name === 'publisher' || (name === 'applier' && links.length === 1);
       if (name !== 'links' && name !== 'dialLoop' && !rereads)
         expect(Object.keys(node.context.links), name).toEqual(links);

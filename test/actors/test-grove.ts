@@ -155,7 +155,8 @@ export class TestGrove {
   async close(): Promise<void> {
     for (const node of this.#nodes) await node.stop();
     for (const directory of this.#directories.splice(0)) rmSync(directory, { recursive: true });
-    // A replaced actor often still reaches the expected state, which would hide an arrow that the app's chart lacks.
+    // A replaced actor often still reaches the expected state, which would hide an arrow that the app's chart
+    // lacks.
     const failure = [...this.#nodes]
       .flatMap(({ warnings }) => warnings)
       .find((text) => text.includes('has no arrow'));
@@ -425,7 +426,9 @@ export function signerOf(number: number): Signer {
   });
 }
 
-/** Random enough for boot numbers and ids, the same in every run, and others at a second start of one node. */
+/**
+ * Random enough for boot numbers and ids, the same in every run, and others at a second start of one node.
+ */
 function randomOf(grove: TestGrove, number: number): Random {
   const bytes = (length: number): Uint8Array => {
     grove.draws += 1;

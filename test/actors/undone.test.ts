@@ -122,7 +122,10 @@ describe('after a takeover by a standby that was behind', () => {
 describe('after a takeover that missed an invitation', () => {
   const invited = { fp: signerOf(8).fingerprint, label: 'invited' };
 
-  /** `opens`: whether the grove key of the lost version, which the invited node may have, opens the secret in force. */
+  /**
+   * `opens`: whether the grove key of the lost version, which the invited node may have, opens the secret in
+   * force.
+   */
   async function takenOver() {
     const { leader, member, lost } = await afterBlindTakeOver({
       before: (old) => setSecret(old),
@@ -216,7 +219,10 @@ describe('after a takeover that missed changes of groups, of their values and of
 describe('after a takeover that missed changes of standbys', () => {
   const standby = (fp: string, add: boolean) => ({ kind: 'standby', add, fp }) as const;
 
-  /** Nodes 2, 3 and 4 are standbys. Node 3 takes over and makes the `lost` change. Then node 2 takes over alone, and wins. */
+  /**
+   * Nodes 2, 3 and 4 are standbys. Node 3 takes over and makes the `lost` change. Then node 2 takes over
+   * alone, and wins.
+   */
   async function afterTwoTakeOvers(lost: (second: TestNode) => Promise<unknown>) {
     const directories = [1, 2, 3, 4].map(() => grove.directory());
     const options = (number: number) => ({ directory: directories[number - 1] ?? '' });
@@ -302,7 +308,10 @@ describe('after a takeover that missed changes of standbys', () => {
 describe('the version at which two sides parted', () => {
   const shop = { fp: signerOf(8).fingerprint, label: 'shop' };
 
-  /** Node 1 leads, node 2 is its standby, and `gone` was invited after that. Nodes start again with their disks. */
+  /**
+   * Node 1 leads, node 2 is its standby, and `gone` was invited after that. Nodes start again with their
+   * disks.
+   */
   async function withStandby() {
     const directories = [1, 2, 3].map(() => grove.directory());
     const options = (number: number) => ({ directory: directories[number - 1] ?? '' });
@@ -534,7 +543,10 @@ describe('after two changes of leader in a row', () => {
     for (let number = 0; number < 205; number += 1) await leader.set('count', `${number}`, force);
   }
 
-  /** Only node 1 has the lost changes, and it is off. Node 2 has taken over and is off too. Node 3 has recovered, and node 4 has missed both. */
+  /**
+   * Only node 1 has the lost changes, and it is off. Node 2 has taken over and is off too. Node 3 has
+   * recovered, and node 4 has missed both.
+   */
   async function afterTakeOverAndRecovery() {
     const { old, standby, third, fourth, start } = await fourNodes();
     await Promise.all([standby.stop(), third.stop(), fourth.stop()]);

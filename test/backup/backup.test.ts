@@ -1,4 +1,6 @@
-/** `seedling-ctl backup` and `restore` on real data directories, with the database open as in a running node. */
+/**
+ * `seedling-ctl backup` and `restore` on real data directories, with the database open as in a running node.
+ */
 
 import { createHash } from 'node:crypto';
 import {

@@ -1,4 +1,7 @@
-/** Backup and restore of the machine's service: its settings, and the node that installing the package has started. */
+/**
+ * Backup and restore of the machine's service: its settings, and the node that installing the package has
+ * started.
+ */
 import { existsSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';

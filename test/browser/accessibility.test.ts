@@ -1,4 +1,7 @@
-/** Every view and the dialogs: axe-core finds nothing serious, light and dark, and every control has a name for a screen reader. */
+/**
+ * Every view and the dialogs: axe-core finds nothing serious, light and dark, and every control has a name
+ * for a screen reader.
+ */
 
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';

@@ -7,8 +7,8 @@ import type { Page } from 'playwright-core';
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 /**
- * Serious and critical findings with their elements. The dark theme differs in colours only, so only those are
- * checked there.
+ * Serious and critical findings with their elements. The dark theme differs in colours only, so only those
+ * are checked there.
  */
 export async function seriousFindings(page: Page): Promise<readonly string[]> {
   await page.emulateMedia({ colorScheme: 'dark' });
@@ -18,7 +18,8 @@ export async function seriousFindings(page: Page): Promise<readonly string[]> {
 }
 
 async function findingsOf(page: Page, options: RunOptions): Promise<readonly string[]> {
-  // The page's content security forbids scripts of others, and evaluates none: this one is run by the browser's own debugger.
+  // The page's content security forbids scripts of others, and evaluates none: this one is run by the
+  // browser's own debugger.
   if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axe);
   // Describing the elements that pass, and sending them here, is slow.
   const asked = JSON.stringify({ ...options, resultTypes: ['violations'] });

@@ -120,8 +120,8 @@ export function pageAddress(daemon: Pick<Daemon, 'dataDir'>): string {
 
 /**
  * Opens an address of the page, without loading it again, and waits until the page has changed to that view.
- * `page.goto` can return before Chromium fires `hashchange`. Without the wait, a test could type into the previous
- * view, because several views have a field named "Find".
+ * `page.goto` can return before Chromium fires `hashchange`. Without the wait, a test could type into the
+ * previous view, because several views have a field named "Find".
  */
 export async function goTo(page: Page, view: string): Promise<void> {
   await page.goto(`${new URL(page.url()).origin}/#/${view}`);

@@ -96,7 +96,10 @@ interface Found {
   readonly backendNodeId: number;
 }
 
-/** What a dialog covers is left out on purpose. The page finds all elements in one step, so that none disappears meanwhile. */
+/**
+ * What a dialog covers is left out on purpose. The page finds all elements in one step, so that none
+ * disappears meanwhile.
+ */
 async function controlsInMarkup(session: CDPSession): Promise<readonly Found[]> {
   const { result } = await session.send('Runtime.evaluate', {
     expression: `[...(document.querySelector('dialog[open]') ?? document).querySelectorAll(${JSON.stringify(controlSelector)})]`,

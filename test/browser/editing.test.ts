@@ -172,7 +172,8 @@ describe('a dialog', () => {
     await leader.ask('grove', 'param', 'set', 'resolvers', 'from elsewhere');
     await page.getByRole('button', { name: 'Open' }).click();
     await expect.poll(() => page.getByLabel('Value', { exact: true }).inputValue()).toBe(lines);
-    // The request names the param's kind once the values have loaded, and a changed request cannot be confirmed.
+    // The request names the param's kind once the values have loaded, and a changed request cannot be
+    // confirmed.
     await page.locator('[data-param="resolvers"]').waitFor({ state: 'attached' });
     await page.getByRole('button', { name: 'Publish' }).click();
     await page.getByRole('alert').getByText('resolvers is “from elsewhere” now').waitFor();

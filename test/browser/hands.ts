@@ -1,4 +1,7 @@
-/** Two ways to work a page, so that one test is played with either: with the mouse, and with the keyboard alone. */
+/**
+ * Two ways to work a page, so that one test is played with either: with the mouse, and with the keyboard
+ * alone.
+ */
 import type { Locator, Page } from 'playwright-core';
 
 export interface Hands {

@@ -1,4 +1,7 @@
-/** Who leads the grove, changed on the page: standbys, a lost leader, the recovery key, and the ways out without any of them. */
+/**
+ * Who leads the grove, changed on the page: standbys, a lost leader, the recovery key, and the ways out
+ * without any of them.
+ */
 
 import { readFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';

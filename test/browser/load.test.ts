@@ -59,7 +59,10 @@ function countRecords(page: Page): () => number {
   return () => count;
 }
 
-/** A member of the same grove that announces what it holds again and again: each line goes through three machines of the node. */
+/**
+ * A member of the same grove that announces what it holds again and again: each line goes through three
+ * machines of the node.
+ */
 async function talkMeanwhile<Result>(leader: Daemon, measure: () => Promise<Result>): Promise<Result> {
   const identity = createEphemeralIdentity();
   await leader.ask('grove', 'invite', identity.fingerprint, 'talker');

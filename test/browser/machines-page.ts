@@ -6,7 +6,10 @@ import type { Place } from '../processes/support.ts';
 
 const simulation = join(import.meta.dirname, '../../dist/src/simulation/program/grove-sim.js');
 
-/** One change on the chart: a state that was marked, or the words of a transition. `stepAt`: when the node took it. */
+/**
+ * One change on the chart: a state that was marked, or the words of a transition. `stepAt`: when the node
+ * took it.
+ */
 export interface Mark {
   readonly at: number;
   readonly stepAt: number;
@@ -28,8 +31,8 @@ export async function recordMarks(page: Page): Promise<void> {
     new MutationObserver((mutations) => {
       const at = Date.now();
       const stepAt = Number(frame.getAttribute('data-step-at'));
-      // A mutation record has the class before the change, so the class after it comes from the element's next
-      // record.
+      // A mutation record has the class before the change, so the class after it comes from the element's
+      // next record.
       const later = new Map<Node, string>();
       const fresh: Mark[] = [];
       for (const { target, oldValue } of mutations.toReversed()) {

@@ -39,7 +39,8 @@ describe('the members view', () => {
     await page.getByRole('dialog').getByLabel('Group', { exact: true }).fill('north');
     await page.getByRole('button', { name: 'Add to the group' }).click();
     await page.locator('[data-member="site-2"] .chip', { hasText: 'north' }).waitFor();
-    // Until all members have reported the change, rows move between pages, and a row that comes back is folded.
+    // Until all members have reported the change, rows move between pages, and a row that comes back is
+    // folded.
     await page.getByRole('button', { name: '60 up to date' }).waitFor();
     // That count may still be the one from before the change.
     const folded = page.getByRole('button', { name: 'More about site-2', exact: true, expanded: false });

@@ -12,8 +12,8 @@ export async function startInspected(
 }
 
 /**
- * Founds a grove on the first node and joins the others under these labels. Resolves when each has a link to all
- * others and the leader shows each as up to date.
+ * Founds a grove on the first node and joins the others under these labels. Resolves when each has a link to
+ * all others and the leader shows each as up to date.
  */
 export async function growGrove<const Labels extends readonly [string, ...string[]]>(
   place: Place,

@@ -1,4 +1,7 @@
-/** Tests of the page. Each gets a directory for its nodes and a browser, and fails when a page logged an error. */
+/**
+ * Tests of the page. Each gets a directory for its nodes and a browser, and fails when a page logged an
+ * error.
+ */
 import type { Browser as Chromium } from 'playwright-core';
 import { expect, it } from 'vitest';
 import { createPlace, type Daemon, type Place } from '../processes/support.ts';
@@ -9,7 +12,10 @@ export interface PageTest {
   /** The directory of the test's nodes. Nodes that still run at the end are stopped. */
   readonly place: Place;
   readonly browser: Browser;
-  /** A grove of clinic-1 and clinic-2, for all tests of a file that change no more than parameters of their own. */
+  /**
+   * A grove of clinic-1 and clinic-2, for all tests of a file that change no more than parameters of their
+   * own.
+   */
   readonly clinics: { readonly leader: Daemon; readonly member: Daemon };
   /** One Chromium process per worker, because starting it is slow. */
   readonly chromium: Chromium;

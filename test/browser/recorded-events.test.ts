@@ -144,7 +144,10 @@ it('counts a value that an app’s pattern refuses, and shows the app in trouble
   await page.locator('.apps .chip.good').waitFor();
 });
 
-/** The app follows `APP-mode`, refuses all but lower-case letters, and fails its probation with any value but `sound`. */
+/**
+ * The app follows `APP-mode`, refuses all but lower-case letters, and fails its probation with any value but
+ * `sound`.
+ */
 async function addApp(place: Place, node: Daemon, app: string, times = {}): Promise<void> {
   await node.ask('set', `${app}-mode`, 'sound');
   const file = join(place.path, `${app}.json`);

@@ -1,6 +1,6 @@
 /**
- * The reference fleet without its machines: a real leader whose members exist as keys. One of them is linked over the real transport, and
- * hands on a signed report of each for every version, as a hub does.
+ * The reference fleet without its machines: a real leader whose members exist as keys. One of them is linked
+ * over the real transport, and hands on a signed report of each for every version, as a hub does.
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -88,7 +88,8 @@ export async function growLargeGrove(place: Place, count: number): Promise<Large
       } as const;
       for (const line of chunks.linesBefore(message)) link.send(Buffer.from(line).toString());
       link.send(JSON.stringify(message));
-      // Lines leave only between turns. On a busy machine, signing all reports in one turn outlasts the leader's wait for the hello.
+      // Lines leave only between turns. On a busy machine, signing all reports in one turn outlasts the
+      // leader's wait for the hello.
       await nextTurn();
     }
   }

@@ -1,4 +1,7 @@
-/** Rare tasks on the page: signing in again, joining without an invite, accepting a version far ahead, and a bug report. */
+/**
+ * Rare tasks on the page: signing in again, joining without an invite, accepting a version far ahead, and a
+ * bug report.
+ */
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -115,7 +118,10 @@ describe('the address with the token', () => {
   });
 });
 
-/** The leader's own key signs it, and another member brings it. Resolves with its number when the member has set it aside. */
+/**
+ * The leader's own key signs it, and another member brings it. Resolves with its number when the member has
+ * set it aside.
+ */
 async function sendFarAhead(leader: Daemon, member: Daemon): Promise<number> {
   const insider = createEphemeralIdentity();
   await leader.ask('grove', 'invite', insider.fingerprint, 'clinic-3');

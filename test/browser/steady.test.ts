@@ -1,4 +1,7 @@
-/** While versions are published the visible part of the page must not move, by the browser's own measurement of layout shifts. */
+/**
+ * While versions are published the visible part of the page must not move, by the browser's own measurement
+ * of layout shifts.
+ */
 
 import type { Page } from 'playwright-core';
 import { expect } from 'vitest';
@@ -7,7 +10,10 @@ import { type Shift, shiftsSince, watchShifts } from './layout-shift.ts';
 import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
-/** A fifth of what https://web.dev/articles/cls calls good, and of everything together, not of the worst five seconds. */
+/**
+ * A fifth of what https://web.dev/articles/cls calls good, and of everything together, not of the worst five
+ * seconds.
+ */
 const shiftMax = 0.02;
 const publishes = 6;
 const phone = { width: 390, height: 844, touch: true };

@@ -1,4 +1,7 @@
-/** How a terminal shows failures and trials. The members are real nodes, whose time passes when a test says so. */
+/**
+ * How a terminal shows failures and trials. The members are real nodes, whose time passes when a test says
+ * so.
+ */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
 import { rollout, type TestNode } from '../actors/test-grove.ts';
@@ -153,7 +156,8 @@ it.each([
       confirm,
       params: [{ name: 'value' }, { name: 'key', kind: 'password' }],
     });
-    // The seal of a report hides only present values, so the replaced one shows that the excerpt hides secrets itself.
+    // The seal of a report hides only present values, so the replaced one shows that the excerpt hides
+    // secrets itself.
     for (const value of ['hunter22', 'kereru33']) {
       await shop.askApp('menu', { what: 'set', name: 'key', value });
       node.grove.advance(10_000);

@@ -1,4 +1,7 @@
-/** The daily commands at the top, the help by task, suggestions for mistyped commands, and the names for completions. */
+/**
+ * The daily commands at the top, the help by task, suggestions for mistyped commands, and the names for
+ * completions.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';

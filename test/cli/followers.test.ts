@@ -1,4 +1,7 @@
-/** What the commands about params make of the node's list: its counts of followers, and the secrets of an earlier release. */
+/**
+ * What the commands about params make of the node's list: its counts of followers, and the secrets of an
+ * earlier release.
+ */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 import { ctl } from './ctl.ts';

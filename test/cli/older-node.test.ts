@@ -1,4 +1,7 @@
-/** What a command says when the node is too old, does not know a method or a field, or answers in another form. */
+/**
+ * What a command says when the node is too old, does not know a method or a field, or answers in another
+ * form.
+ */
 
 import { expect, it, onTestFinished } from 'vitest';
 import { ChangesUnderWay } from '../../src/cli/changes-under-way.ts';

@@ -1,4 +1,7 @@
-/** `grove rollout`, and commands that wait for it. The members are real nodes, whose time passes when a test says so. */
+/**
+ * `grove rollout`, and commands that wait for it. The members are real nodes, whose time passes when a test
+ * says so.
+ */
 import { syncBuiltinESMExports } from 'node:module';
 import promisedTimers from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';

@@ -1,4 +1,7 @@
-/** The line that a health check prints after `status: `. The members are real nodes, whose time passes when a test says so. */
+/**
+ * The line that a health check prints after `status: `. The members are real nodes, whose time passes when a
+ * test says so.
+ */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { noticesOf } from '../../actors/notice-board.ts';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';

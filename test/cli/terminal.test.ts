@@ -1,4 +1,7 @@
-/** What the commands print on 80 columns, in a grove with long labels and many members, and what they say of a mistyped name. */
+/**
+ * What the commands print on 80 columns, in a grove with long labels and many members, and what they say of a
+ * mistyped name.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -46,7 +49,10 @@ async function onTerminal(line: string): Promise<string> {
   return (await run(line)).text;
 }
 
-/** Tokens, invites, paths, `export`, the long word of `longValue` and the command that invites `longLabel` may be longer than a line. */
+/**
+ * Tokens, invites, paths, `export`, the long word of `longValue` and the command that invites `longLabel` may
+ * be longer than a line.
+ */
 function tooWide(text: string): readonly string[] {
   return text
     .split('\n')
@@ -65,7 +71,8 @@ beforeAll(async () => {
   node = await startNode();
   for (const [name, text] of Object.entries(files)) writeFileSync(join(node.directory, name), text);
   await expectToFit('init --label office');
-  // Advice for many members takes the one with the lowest fingerprint as its example. The long label is the hardest to fit.
+  // Advice for many members takes the one with the lowest fingerprint as its example. The long label is the
+  // hardest to fit.
   const fingerprints = labels.map(() => createEphemeralIdentity().fingerprint).sort();
   for (const [at, label] of labels.entries())
     await expectToFit('invite --group north', fingerprints[at] ?? '', label);

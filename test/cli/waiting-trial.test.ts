@@ -1,4 +1,7 @@
-/** Files that are applied while a trial waits for maintenance windows. The members are real nodes, on a Thursday at noon. */
+/**
+ * Files that are applied while a trial waits for maintenance windows. The members are real nodes, on a
+ * Thursday at noon.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

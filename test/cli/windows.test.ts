@@ -1,4 +1,7 @@
-/** What the leader's commands say about maintenance windows. The members are real nodes, on a Thursday at noon. */
+/**
+ * What the leader's commands say about maintenance windows. The members are real nodes, on a Thursday at
+ * noon.
+ */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
 import { progressOf } from '../../src/deploy/operate/fleet/version-progress.ts';

@@ -1,7 +1,7 @@
 /**
- * Signatures that every implementation must judge alike: the vectors of RFC 8032, and the ones on which libraries
- * differ (unreduced S, small-order and non-canonical points, small-order components that only the cofactor hides).
- * They are computed from the curve, so each case shows its defect.
+ * Signatures that every implementation must judge alike: the vectors of RFC 8032, and the ones on which
+ * libraries differ (unreduced S, small-order and non-canonical points, small-order components that only the
+ * cofactor hides). They are computed from the curve, so each case shows its defect.
  */
 import { etc, getPublicKey, hashes, Point, sign } from '@noble/ed25519';
 import { sha512 } from '@noble/hashes/sha2.js';

@@ -1,12 +1,16 @@
 /**
- * A conversation is a text file of paragraphs. One that starts with `#` is prose. Any other is an exchange: commands,
- * a line of four dashes, and what was recorded while they ran. Playing a file again gives the same file.
+ * A conversation is a text file of paragraphs. One that starts with `#` is prose. Any other is an exchange:
+ * commands, a line of four dashes, and what was recorded while they ran. Playing a file again gives the same
+ * file.
  */
 import { Stage } from './stage.ts';
 
 const divider = '----';
 
-/** Plays the file and returns it with newly recorded parts. Throws with the command's name when a command fails. */
+/**
+ * Plays the file and returns it with newly recorded parts. Throws with the command's name when a command
+ * fails.
+ */
 export async function play(text: string): Promise<string> {
   const stage = new Stage();
   try {

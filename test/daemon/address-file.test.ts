@@ -1,4 +1,7 @@
-/** The file that tells local commands the node's address: written as early as possible, and complete or absent. */
+/**
+ * The file that tells local commands the node's address: written as early as possible, and complete or
+ * absent.
+ */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Whole nodes in this process, whose leader cannot be dialled: invites and tokens name a closed port in its place. */
+/**
+ * Whole nodes in this process, whose leader cannot be dialled: invites and tokens name a closed port in its
+ * place.
+ */
 import { randomBytes } from 'node:crypto';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { GroveSystem } from '../../actors/index.ts';

@@ -1,4 +1,6 @@
-/** Waiting for one change, taking one back, and changes of groups, on whole nodes through the command line. */
+/**
+ * Waiting for one change, taking one back, and changes of groups, on whole nodes through the command line.
+ */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

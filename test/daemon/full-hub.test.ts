@@ -29,7 +29,8 @@ it('a full hub says so, here and on the leader', async () => {
   await leader.run('grove', 'init', '--label', 'office');
   const invite = async (member: OperatedNode, label: string) =>
     (await leader.json('grove', 'invite', member.fingerprint, label)).invite;
-  // Of two links that cross, the one dialled by the smaller fingerprint stays: the site's, which is inbound at the hub.
+  // Of two links that cross, the one dialled by the smaller fingerprint stays: the site's, which is inbound
+  // at the hub.
   const nodes = [await operatedNode({ inboundLinksMax: 1 }), await operatedNode({ inboundLinksMax: 1 })];
   const [site, hub] = nodes.sort((left, right) => (left.fingerprint < right.fingerprint ? -1 : 1));
   if (site === undefined || hub === undefined) throw new Error('there are two nodes');

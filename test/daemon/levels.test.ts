@@ -165,7 +165,10 @@ it('each node has its own values after a rename, a replacement, a change of grou
   ]);
 });
 
-/** A leader and two members of the group north, which has a value and a secret; clinic-2 also has its own value and secret. */
+/**
+ * A leader and two members of the group north, which has a value and a secret; clinic-2 also has its own
+ * value and secret.
+ */
 async function groveWithLevels(): Promise<Three> {
   const nodes = (await groveOf('clinic-1', 'clinic-2')) as Three;
   const [leader] = nodes;

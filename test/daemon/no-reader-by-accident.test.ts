@@ -1,6 +1,7 @@
 /**
- * Seeded sequences of the commands with which one leader publishes, on real nodes. After each command every key that ever was a member tries every secret. The
- * test knows nothing of the leader's rule: only what the operator typed, and what the command printed. `READER_SEEDS` plays more seeds.
+ * Seeded sequences of the commands with which one leader publishes, on real nodes. After each command every
+ * key that ever was a member tries every secret. The test knows nothing of the leader's rule: only what the
+ * operator typed, and what the command printed. `READER_SEEDS` plays more seeds.
  */
 import { expect, it } from 'vitest';
 import { knownReports } from '../../src/node/operator/grove-view.ts';
@@ -143,7 +144,10 @@ class Operator {
     };
   }
 
-  /** Writes a file of today's groups and of one member's own secret, and applies an earlier one. The label meant its holder of that day. */
+  /**
+   * Writes a file of today's groups and of one member's own secret, and applies an earlier one. The label
+   * meant its holder of that day.
+   */
   #oldFile(): Command {
     const { fp, label } = this.#member();
     const groups = Object.fromEntries(

@@ -1,4 +1,6 @@
-/** No change reaches the publisher without the review, unless its kind is on the short list. On real nodes. */
+/**
+ * No change reaches the publisher without the review, unless its kind is on the short list. On real nodes.
+ */
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
@@ -93,8 +95,9 @@ describe('the methods that publish', () => {
     const others = (Object.keys(methods) as MethodName[]).filter(
       (name) => methods[name].role !== 'read' && !/^\/(apps|keys|server)\//.test(name) && !listed.has(name),
     );
-    // Give a new method a row above, or add it here if it publishes nothing. Of these, `init` and `found-again`
-    // sign a first version, `undone/dismiss` may send `share-keys`, and a token's machines send `enrol`.
+    // Give a new method a row above, or add it here if it publishes nothing. Of these, `init` and
+    // `found-again` sign a first version, `undone/dismiss` may send `share-keys`, and a token's machines send
+    // `enrol`.
     expect(others.map((name) => name.replace('/grove/', '')).sort()).toEqual(
       `accept-jump diagnose diagnose/node found-again init join leave map peers/add recovery-key/confirm
       recovery-key/forget recovery-key/read run/order run/pass run/route sources/begin sources/put token/create

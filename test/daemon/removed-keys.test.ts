@@ -1,4 +1,7 @@
-/** The ways by which a revoked machine could come back, on real nodes: its token, its label, and its key as a former leader. */
+/**
+ * The ways by which a revoked machine could come back, on real nodes: its token, its label, and its key as a
+ * former leader.
+ */
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { rolloutOf } from '../../src/deploy/operate/fleet/rollout.ts';

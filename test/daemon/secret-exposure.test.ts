@@ -1,4 +1,7 @@
-/** The secrets that former leaders know, the advice that a next leader may lack, and a forgotten `--on`, on real nodes. */
+/**
+ * The secrets that former leaders know, the advice that a next leader may lack, and a forgotten `--on`, on
+ * real nodes.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

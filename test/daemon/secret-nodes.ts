@@ -30,8 +30,8 @@ export async function operatedNode(options: Partial<NodeOptions> = {}) {
 }
 
 /**
- * A leader `office`, and members of these labels whose reports it has. Without its report a member gets no secret, and a trial
- * counts it as following every param.
+ * A leader `office`, and members of these labels whose reports it has. Without its report a member gets no
+ * secret, and a trial counts it as following every param.
  */
 export async function groveOf(...labels: readonly string[]): Promise<OperatedNode[]> {
   const leader = await operatedNode();

@@ -1,7 +1,7 @@
 /**
- * For any password and any helper, nothing that a node answers, logs or stores has the password. Each password is made of
- * signs that helpers escape and of words that none does, so a word shows a leak in whatever form.
- * `SECRET_SEED` and `SECRET_RUNS` choose other and more passwords.
+ * For any password and any helper, nothing that a node answers, logs or stores has the password. Each
+ * password is made of signs that helpers escape and of words that none does, so a word shows a leak in
+ * whatever form. `SECRET_SEED` and `SECRET_RUNS` choose other and more passwords.
  */
 
 import { appendFileSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';

@@ -166,7 +166,8 @@ describe.runIf(process.platform === 'linux')('what a file has besides its text',
     writeFileSync(target, 'old\n');
     chmodSync(target, 0o640);
     const calls = systemCalls();
-    // Version 2; the owner may read and write, user 33 read, the group read, as the mask says, others nothing.
+    // Version 2; the owner may read and write, user 33 read, the group read, as the mask says, others
+    // nothing.
     const entries = [
       [1, 6, -1],
       [2, 4, 33],

@@ -1,4 +1,7 @@
-/** What `apps deploy` and `apply` say about releases, with the real git and ssh-keygen, and a leader in memory. */
+/**
+ * What `apps deploy` and `apply` say about releases, with the real git and ssh-keygen, and a leader in
+ * memory.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** The warning that a failed release will run again. The members are real nodes, whose time passes when the test says so. */
+/**
+ * The warning that a failed release will run again. The members are real nodes, whose time passes when the
+ * test says so.
+ */
 import { expect, it, onTestFinished } from 'vitest';
 import { NodeClock } from '../actors/test-grove.ts';
 import { ctl } from '../cli/ctl.ts';

@@ -1,4 +1,7 @@
-/** Going back to a release that a site has skipped. Release N has the schema N, and its tool refuses a newer database. */
+/**
+ * Going back to a release that a site has skipped. Release N has the schema N, and its tool refuses a newer
+ * database.
+ */
 // g[verify apps.return-mark]
 
 import { afterEach, beforeEach, expect, it } from 'vitest';

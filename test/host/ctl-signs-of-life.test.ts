@@ -1,4 +1,6 @@
-/** The guards of a change of leader, beside links that are still open although nobody is at their other end. */
+/**
+ * The guards of a change of leader, beside links that are still open although nobody is at their other end.
+ */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { TestNode } from '../actors/test-grove.ts';
 import { ctl } from '../cli/ctl.ts';

@@ -1,4 +1,7 @@
-/** How the recipe https judges a new certificate, with real certificates and a directory in place of the machine. */
+/**
+ * How the recipe https judges a new certificate, with real certificates and a directory in place of the
+ * machine.
+ */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -67,7 +70,10 @@ issue('staging-both-leaf', 'staging', { names: `${host},DNS:wiki.example.org` })
 issue('wide-leaf', 'middle', { names: '*.example.org' });
 issue('both-leaf', 'middle', { names: `${host},DNS:wiki.example.org` });
 
-/** The exit code and the output. The machine's only root is `root`. Without a chain, certbot is to get the next certificate. */
+/**
+ * The exit code and the output. The machine's only root is `root`. Without a chain, certbot is to get the
+ * next certificate.
+ */
 function judge(chain: string, served: string, reason: string, variables = {}): string {
   const keyOf = (names: string) => read(`${/\S*leaf/.exec(names)?.[0]}.key`);
   write('new.pem', chain && read(chain) + keyOf(chain));
@@ -171,7 +177,10 @@ describe.each([
 });
 
 describe('a certificate that certbot gets from a staging server', () => {
-  /** Runs a step of the recipe's script on a machine whose nginx is stopped. The stand-in for certbot keeps a certificate unless it is forced. */
+  /**
+   * Runs a step of the recipe's script on a machine whose nginx is stopped. The stand-in for certbot keeps a
+   * certificate unless it is forced.
+   */
   function run(step: string, reason: string, names: string, issues: string): string {
     const script = recipe.render
       .at(-1)

@@ -1,11 +1,17 @@
-/** ShellCheck on every script of docs/recipes: in a file of its own, in a template, or in a command. `npm run test:packages` runs them. */
+/**
+ * ShellCheck on every script of docs/recipes: in a file of its own, in a template, or in a command.
+ * `npm run test:packages` runs them.
+ */
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 
 const directory = new URL('../../docs/recipes/', import.meta.url);
-/** These recipes split words, or quote an inner script, on purpose. A directive in the command would run their steps again on every site. */
+/**
+ * These recipes split words, or quote an inner script, on purpose. A directive in the command would run their
+ * steps again on every site.
+ */
 const intended: Record<string, string> = {
   'security-updates.yaml': 'SC2046',
   'ssh-keys.yaml': 'SC2016',

@@ -1,4 +1,7 @@
-/** Operators run copies of a release's recipes. Each archive has those of one release, and the apps of its example repository. */
+/**
+ * Operators run copies of a release's recipes. Each archive has those of one release, and the apps of its
+ * example repository.
+ */
 import { execFileSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -1,4 +1,7 @@
-/** The review of a change in the situations that `guards-every-way.test.ts` does not make: changes at once, an abort to come, a mistake in force. */
+/**
+ * The review of a change in the situations that `guards-every-way.test.ts` does not make: changes at once, an
+ * abort to come, a mistake in force.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -7,7 +10,10 @@ import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { operatedNode, payloadOf } from '../daemon/secret-nodes.ts';
 import { makeSigningKey } from '../deploy/apps/signing-key.ts';
 
-/** A leader, and the member `van`, which never joins. `deploy` publishes an app whose one param follows `town`. */
+/**
+ * A leader, and the member `van`, which never joins. `deploy` publishes an app whose one param follows
+ * `town`.
+ */
 async function setScene() {
   const { path, remove } = temporaryDirectory();
   onTestFinished(remove);

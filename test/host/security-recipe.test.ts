@@ -1,4 +1,7 @@
-/** Rounds of docs/recipes/security-updates.yaml. The real apt reads archives in a temporary folder, and nothing is installed. */
+/**
+ * Rounds of docs/recipes/security-updates.yaml. The real apt reads archives in a temporary folder, and
+ * nothing is installed.
+ */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,7 +14,10 @@ const recipe = parse(
   readFileSync(new URL('../../docs/recipes/security-updates.yaml', import.meta.url), 'utf8'),
 );
 
-/** Has version 7 of sshd. The security archive has 9, and a point release 10. `unattended-upgrade` succeeds, and leaves `upgradesTo`. */
+/**
+ * Has version 7 of sshd. The security archive has 9, and a point release 10. `unattended-upgrade` succeeds,
+ * and leaves `upgradesTo`.
+ */
 function machine(upgradesTo: number) {
   const root = mkdtempSync(join(tmpdir(), 'security-recipe-'));
   onTestFinished(() => rmSync(root, { recursive: true }));

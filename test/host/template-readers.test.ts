@@ -1,4 +1,6 @@
-/** Values that the helpers `url`, `xml` and `dotenv` write, read back by the real readers of these formats. */
+/**
+ * Values that the helpers `url`, `xml` and `dotenv` write, read back by the real readers of these formats.
+ */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

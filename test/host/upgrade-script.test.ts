@@ -1,4 +1,7 @@
-/** What can be shown of Grove's upgrade without systemd. The part `upgrade` of `npm run test:packages` runs it whole. */
+/**
+ * What can be shown of Grove's upgrade without systemd. The part `upgrade` of `npm run test:packages` runs it
+ * whole.
+ */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

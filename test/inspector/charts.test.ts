@@ -1,4 +1,7 @@
-/** Charts of the real machines: they contain every state and transition of the definition, and nothing overlaps. */
+/**
+ * Charts of the real machines: they contain every state and transition of the definition, and nothing
+ * overlaps.
+ */
 import { join } from 'node:path';
 import ELK from 'elkjs/lib/elk.bundled.js';
 import { beforeAll, describe, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * What the flight recorder stores of XState's inspection events, how many entries it keeps, and that it never fails
- * the machines.
+ * What the flight recorder stores of XState's inspection events, how many entries it keeps, and that it never
+ * fails the machines.
  */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createActor, fromCallback, sendParent, setup } from 'xstate';

@@ -1,6 +1,6 @@
 /**
- * Sealed secrets against two other implementations: the vector of RFC 9180, and Python's cryptography package, which opens
- * what this program seals and makes the same bytes from the same keys.
+ * Sealed secrets against two other implementations: the vector of RFC 9180, and Python's cryptography
+ * package, which opens what this program seals and makes the same bytes from the same keys.
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * A signed payload made with OpenSSL and a canonical form written by hand. Every version of this code must read,
- * hash, sign and verify it in the same way.
+ * A signed payload made with OpenSSL and a canonical form written by hand. Every version of this code must
+ * read, hash, sign and verify it in the same way.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -24,7 +24,9 @@ interface Vector {
   readonly publicKey: string;
   readonly spki: string;
   readonly fingerprint: string;
-  /** As another implementation might write it: its own order, spaces, escapes, nanoseconds, fields of its own. */
+  /**
+   * As another implementation might write it: its own order, spaces, escapes, nanoseconds, fields of its own.
+   */
   readonly written: string;
   readonly canonical: string;
   readonly hash: string;

@@ -1,6 +1,6 @@
 /**
- * A chain of leaders and a recovery that were signed once, with OpenSSL and canonical forms written by hand, and never
- * change. What this code signs today is checked by OpenSSL's command line in turn.
+ * A chain of leaders and a recovery that were signed once, with OpenSSL and canonical forms written by hand,
+ * and never change. What this code signs today is checked by OpenSSL's command line in turn.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -19,7 +19,10 @@ const poison = () =>
   });
 const soon = (check: () => unknown) => vi.waitFor(check, 30_000);
 
-/** Makes an actor fail six times. Returns the delay of the planned new beginning, and a function that skips that delay. */
+/**
+ * Makes an actor fail six times. Returns the delay of the planned new beginning, and a function that skips
+ * that delay.
+ */
 function giveUp({ system: { supervisor } }: OperatedNode, name = 'tree') {
   return planned(() => {
     for (let count = 0; count < 6; count += 1) supervisor.system.get(name).send(poison());
@@ -193,7 +196,8 @@ it.each(['at once', 'when it begins again'])(
     onTestFinished(() => void vi.restoreAllMocks());
     if (when === 'at once') expect(await set('stored')).toMatchObject({ ok: false });
     else {
-      // After two failures nothing is reread. Each new publisher then begins from the version before, and breaks an invariant.
+      // After two failures nothing is reread. Each new publisher then begins from the version before, and
+      // breaks an invariant.
       for (const name of ['tree', 'reports']) node.system.supervisor.system.get(name).send(poison());
       for (const value of ['stored', '2', '3', '4']) expect(await set(value)).toMatchObject({ ok: false });
       node.system.supervisor.send({ type: 'beginning.due' });

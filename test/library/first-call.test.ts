@@ -12,7 +12,10 @@ import {
 
 const firstCall = (node: OperatedNode) => new Promise((ready) => node.watch(['host'], ready));
 
-/** Whether the node still delays a list's first call. After the start wait, that call comes in the next microtask. */
+/**
+ * Whether the node still delays a list's first call. After the start wait, that call comes in the next
+ * microtask.
+ */
 async function waits(node: OperatedNode): Promise<boolean> {
   const called = vi.fn();
   const stop = node.watch(['host'], called);

@@ -1,4 +1,6 @@
-/** `grove-node/follow` beside a real node. test/processes/following.test.ts has the ends of whole processes. */
+/**
+ * `grove-node/follow` beside a real node. test/processes/following.test.ts has the ends of whole processes.
+ */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { join } from 'node:path';

@@ -1,4 +1,6 @@
-/** A program in JavaScript gives `startNode` texts from its environment, and what its conditions leave behind. */
+/**
+ * A program in JavaScript gives `startNode` texts from its environment, and what its conditions leave behind.
+ */
 import { execFileSync } from 'node:child_process';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';

@@ -1,6 +1,7 @@
 /**
- * A seeded random history on real nodes. A plain model, which uses no rule of the product, knows each node's values after every step.
- * Each watcher must have been called exactly once for each change of them, and never otherwise.
+ * A seeded random history on real nodes. A plain model, which uses no rule of the product, knows each node's
+ * values after every step. Each watcher must have been called exactly once for each change of them, and never
+ * otherwise.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { expect, it } from 'vitest';

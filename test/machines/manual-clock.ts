@@ -1,6 +1,6 @@
 /**
- * A clock tests step by hand: it goes from deadline to deadline, first in first out when two are equal, and timers set
- * by a callback count from that callback's moment.
+ * A clock tests step by hand: it goes from deadline to deadline, first in first out when two are equal, and
+ * timers set by a callback count from that callback's moment.
  */
 
 interface Timer {

@@ -1,4 +1,7 @@
-/** What the model of the publisher leaves out: the length of its wait, and the fields and words of its answers. */
+/**
+ * What the model of the publisher leaves out: the length of its wait, and the fields and words of its
+ * answers.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Publish } from '../../machines/events.ts';
 import type { PublishInput } from '../../machines/publisher/publisher-events.ts';

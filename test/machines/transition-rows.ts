@@ -1,6 +1,6 @@
 /**
- * Runs machines as pure functions: from a state and an event it returns the next state, the context changes and all
- * outputs as plain rows that a test compares as a whole.
+ * Runs machines as pure functions: from a state and an event it returns the next state, the context changes
+ * and all outputs as plain rows that a test compares as a whole.
  */
 import { isDeepStrictEqual } from 'node:util';
 import {

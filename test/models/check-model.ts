@@ -1,6 +1,6 @@
 /**
- * Tests a machine against its model: the paths through all its states, random walks, and mutants that the oracle
- * must reject.
+ * Tests a machine against its model: the paths through all its states, random walks, and mutants that the
+ * oracle must reject.
  */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 /**
- * Combines a machine, its surroundings and an oracle into one graph for XState's graph utilities. An event leads
- * from one situation to the next, and a step that the oracle rejects is a fault. Equal situations are one node of
- * the graph.
+ * Combines a machine, its surroundings and an oracle into one graph for XState's graph utilities. An event
+ * leads from one situation to the next, and a step that the oracle rejects is a fault. Equal situations are
+ * one node of the graph.
  */
 import { isDeepStrictEqual } from 'node:util';
 import {
@@ -180,7 +180,10 @@ function choiceOf<Machine extends AnyStateMachine>({
   return { type: label, event, plan: null, answers };
 }
 
-/** One actor stands for the parent in every step: its system must not mind that a child is spawned again and again. */
+/**
+ * One actor stands for the parent in every step: its system must not mind that a child is spawned again and
+ * again.
+ */
 function withoutNames(parent: AnyActorRef): AnyActorRef {
   Object.assign(parent.system, { _set: () => undefined });
   return parent;
@@ -204,8 +207,8 @@ export interface Exploration {
 }
 
 /**
- * Visits every situation that the events can reach, from every start. Throws at the first violated check, with the
- * events that lead there.
+ * Visits every situation that the events can reach, from every start. Throws at the first violated check,
+ * with the events that lead there.
  */
 export function explore<Machine extends AnyStateMachine, Memory>(
   model: AnyModel<Machine, Memory>,

@@ -1,6 +1,6 @@
 /**
- * The model of a machine: the events that may happen to it, the relevant part of its context, and an oracle that
- * derives the right outputs from the rules alone. The other files of this folder work with any model.
+ * The model of a machine: the events that may happen to it, the relevant part of its context, and an oracle
+ * that derives the right outputs from the rules alone. The other files of this folder work with any model.
  */
 import type { AnyStateMachine, EventFrom, InputFrom, SnapshotFrom } from 'xstate';
 import type { Row } from '../machines/transition-rows.ts';

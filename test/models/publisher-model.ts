@@ -1,4 +1,7 @@
-/** A leader with three members, with one, or about to found its grove, and what its operator and its members do. */
+/**
+ * A leader with three members, with one, or about to found its grove, and what its operator and its members
+ * do.
+ */
 import { assign } from 'xstate';
 import type { Membership, Publish } from '../../machines/events.ts';
 import { publisherMachine } from '../../machines/index.ts';

@@ -1,6 +1,7 @@
 /**
- * What the leader's publisher may do, from the rules `leader.*`: it waits for members, publishes one change after
- * another, each made on top of what is stored, answers every request once, and never takes a number twice.
+ * What the leader's publisher may do, from the rules `leader.*`: it waits for members, publishes one change
+ * after another, each made on top of what is stored, answers every request once, and never takes a number
+ * twice.
  */
 import type { EventFrom } from 'xstate';
 import type { Membership } from '../../machines/events.ts';
@@ -119,8 +120,8 @@ function hear(memory: PublisherMemory, event: PublisherEvent): PublisherMemory {
 }
 
 /**
- * Whether the publisher may continue: enough members reported and no newer payload is expected, or the wait has
- * ended.
+ * Whether the publisher may continue: enough members reported and no newer payload is expected, or the wait
+ * has ended.
  */
 function settle(memory: PublisherMemory, waited: boolean): PublisherMemory {
   if (!isIdle(memory)) return memory;

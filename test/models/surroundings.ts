@@ -1,6 +1,6 @@
 /**
- * The surroundings of a machine, derived from its outputs: its delayed events, its running actors, and unanswered
- * actions.
+ * The surroundings of a machine, derived from its outputs: its delayed events, its running actors, and
+ * unanswered actions.
  */
 import type { ExecutableActionObject } from 'xstate';
 

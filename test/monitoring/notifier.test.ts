@@ -1,4 +1,7 @@
-/** The notifier's request, and the secrecy of its URL, on a real node. `test/actors/operators/notifier.test.ts` has what it tells. */
+/**
+ * The notifier's request, and the secrecy of its URL, on a real node.
+ * `test/actors/operators/notifier.test.ts` has what it tells.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';

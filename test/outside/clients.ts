@@ -1,4 +1,7 @@
-/** Concurrent clients that set and unset params, and write pairs of params, secrets and groups, also as a compare-and-set. */
+/**
+ * Concurrent clients that set and unset params, and write pairs of params, secrets and groups, also as a
+ * compare-and-set.
+ */
 import type { RequestOf } from '../../src/daemon/index.ts';
 import type { Purpose, Signed } from './history.ts';
 import type { Grove, RealNode } from './nodes.ts';

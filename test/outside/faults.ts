@@ -1,4 +1,7 @@
-/** The faults of a run: what happens to machines and lines, and what operators do to a grove's leaders and members. Faults overlap. */
+/**
+ * The faults of a run: what happens to machines and lines, and what operators do to a grove's leaders and
+ * members. Faults overlap.
+ */
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
@@ -189,7 +192,10 @@ export class Faults {
     });
   }
 
-  /** Restores the node from its backup. It then reaches all nodes, no node, or up to two members that have missed the last seconds. */
+  /**
+   * Restores the node from its backup. It then reaches all nodes, no node, or up to two members that have
+   * missed the last seconds.
+   */
   restore(chance: Chance, victim: RealNode | undefined): Promise<void> {
     return this.harm(victim, 'restore', async (node) => {
       const company = chance.of(['all', 'nobody', 'stale', 'stale']);

@@ -1,4 +1,7 @@
-/** The record of one run: what clients asked, what nodes answered and read, and which faults happened. It is saved as JSON. */
+/**
+ * The record of one run: what clients asked, what nodes answered and read, and which faults happened. It is
+ * saved as JSON.
+ */
 
 export interface History {
   readonly seed: number;
@@ -7,7 +10,10 @@ export interface History {
   readonly entries: readonly Entry[];
 }
 
-/** `atMs` and `beganMs` are times of the machine's monotonic clock, which all processes share and no fault changes. */
+/**
+ * `atMs` and `beganMs` are times of the machine's monotonic clock, which all processes share and no fault
+ * changes.
+ */
 export type Entry = { readonly atMs: number; readonly node: number } & (Observation | Operation);
 export type EntryOf<Kind extends Entry['kind']> = Extract<Entry, { kind: Kind }>;
 
@@ -18,7 +24,9 @@ export type Observation =
   | { readonly kind: 'read'; readonly beganMs: number; readonly signature: string; readonly signed?: Signed }
   /** The node's plain params, between two reads of one version. */
   | { readonly kind: 'params'; readonly signature: string; readonly values: Values }
-  /** Of a leader: the fingerprints that it calls up to date, and the marks and labels that it names as undone. */
+  /**
+   * Of a leader: the fingerprints that it calls up to date, and the marks and labels that it names as undone.
+   */
   | {
       readonly kind: 'verdict';
       readonly signature: string;
@@ -53,11 +61,17 @@ export interface Request extends Purpose {
 
 /** What the checker has to know of a request. */
 export interface Purpose {
-  /** Each write adds a param or a group with a name of its own, its mark. So the marks of a version show which writes it builds on. */
+  /**
+   * Each write adds a param or a group with a name of its own, its mark. So the marks of a version show which
+   * writes it builds on.
+   */
   readonly mark?: string;
   /** Of a compare-and-set: the signature of the version whose number it expects. */
   readonly expects?: string;
-  /** A revoked member's label, or a param that is unset. Neither name is given out twice, so one that returns is an undone removal. */
+  /**
+   * A revoked member's label, or a param that is unset. Neither name is given out twice, so one that returns
+   * is an undone removal.
+   */
   readonly removes?: string;
   /** Of a hand-over: the new leader's fingerprint. */
   readonly successor?: string;
@@ -67,7 +81,10 @@ export interface Purpose {
 
 export type Values = { readonly [name: string]: string };
 
-/** The answer of `/grove/payload`, with the fields that this test reads. docs/spec/grove/terms.md explains them. */
+/**
+ * The answer of `/grove/payload`, with the fields that this test reads. docs/spec/grove/terms.md explains
+ * them.
+ */
 export interface Signed {
   readonly signature: string;
   readonly leader_key: string;

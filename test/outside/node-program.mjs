@@ -1,6 +1,7 @@
 /**
- * `node-program.mjs DATA_DIR ADDRESS SKEW_MS` embeds one node. It passes its parent's requests on to the node, and tells the parent all
- * that it reads there. It is JavaScript and loads the bundle that `seedlingd` runs, so that a start is quick.
+ * `node-program.mjs DATA_DIR ADDRESS SKEW_MS` embeds one node. It passes its parent's requests on to the
+ * node, and tells the parent all that it reads there. It is JavaScript and loads the bundle that `seedlingd`
+ * runs, so that a start is quick.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 

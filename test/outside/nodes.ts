@@ -1,4 +1,7 @@
-/** Five real nodes, each a process with an address and a small disk of its own. All requests and answers are recorded. */
+/**
+ * Five real nodes, each a process with an address and a small disk of its own. All requests and answers are
+ * recorded.
+ */
 import { type ChildProcess, execFile, execFileSync, fork } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,8 @@
 /**
- * `run.ts DIRECTORY FILE SEED SECONDS [FAULT...]` plays one run, and writes its history to FILE. It forms a grove, lets clients
- * write among faults, ends the faults, and waits until the grove has come to rest. The seed fixes the choices, and not the timing.
- * scripts/test-outside.mjs starts it in namespaces of its own, whose processes and disks end with it.
+ * `run.ts DIRECTORY FILE SEED SECONDS [FAULT...]` plays one run, and writes its history to FILE. It forms a
+ * grove, lets clients write among faults, ends the faults, and waits until the grove has come to rest. The
+ * seed fixes the choices, and not the timing. scripts/test-outside.mjs starts it in namespaces of its own,
+ * whose processes and disks end with it.
  */
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -44,7 +45,8 @@ async function form(): Promise<void> {
   await Promise.all(grove.nodes.map((node) => node.start()));
   await insist('init', () => founder.ask('/grove/init', { label: 'n0' }));
   await insist('the recovery key', () => founder.ctl('recovery-key', 'create', grove.recoveryKey));
-  // Most members join after the first standby, so a leader that compares with too early a version overlooks their removal.
+  // Most members join after the first standby, so a leader that compares with too early a version overlooks
+  // their removal.
   for (const [index, node] of members.entries()) {
     await insist('a join', () => node.lists(node) || grove.admit(founder, node));
     if (index < 2)
@@ -89,7 +91,8 @@ async function settle(): Promise<void> {
   await wait(async () => {
     const leader = grove.newestLeader();
     if (leader === undefined) return false;
-    // A node that holds an undone removal asks only every ten minutes whether it is a member again, so the operator lets it join.
+    // A node that holds an undone removal asks only every ten minutes whether it is a member again, so the
+    // operator lets it join.
     for (const node of grove.membersOf(leader)) if (!node.lists(node)) await grove.admit(leader, node);
     if (!isFollowed(leader)) return false;
     const leaders = grove.leaders();

@@ -1,4 +1,6 @@
-/** Which transitions a step of a trace took, found in the definition of a machine that XState itself reads. */
+/**
+ * Which transitions a step of a trace took, found in the definition of a machine that XState itself reads.
+ */
 import { describe, expect, it } from 'vitest';
 import { createMachine } from 'xstate';
 import { describeMachine } from '../../scripts/charts/describe-machine.ts';

@@ -1,6 +1,6 @@
 /**
- * The timeline of the machines view, tested without a browser: which entries it keeps, the state at a moment, and
- * filters.
+ * The timeline of the machines view, tested without a browser: which entries it keeps, the state at a moment,
+ * and filters.
  */
 import { describe, expect, it } from 'vitest';
 import type { ActorRecord, MachineRecord, ShownEvent } from '../../src/inspector/contract.ts';

@@ -1,6 +1,6 @@
 /**
- * Apps on real nodes keep matching their definitions after changes to files, restarts of the node and a change of
- * the grove.
+ * Apps on real nodes keep matching their definitions after changes to files, restarts of the node and a
+ * change of the grove.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import {

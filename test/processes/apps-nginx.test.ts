@@ -1,6 +1,7 @@
 /**
- * The worked example of docs/reference/apps.md with a real nginx: a publish on the leader changes its configuration, nginx reads it
- * again, and answers differently. Paths, the port and nginx's prefix are the test's own; the rest is the page's text.
+ * The worked example of docs/reference/apps.md with a real nginx: a publish on the leader changes its
+ * configuration, nginx reads it again, and answers differently. Paths, the port and nginx's prefix are the
+ * test's own; the rest is the page's text.
  */
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';

@@ -1,4 +1,7 @@
-/** `seedling-ctl` and a node on the same machine that does not answer. A suspended process stands for a busy one. */
+/**
+ * `seedling-ctl` and a node on the same machine that does not answer. A suspended process stands for a busy
+ * one.
+ */
 import { afterAll, expect, it } from 'vitest';
 import { createPlace, ctlProgram, startChild, within } from './support.ts';
 

@@ -1,4 +1,7 @@
-/** Releases that add, change and drop `owner`, and commands with `user`, sent as signed texts to the helper and its real processes. */
+/**
+ * Releases that add, change and drop `owner`, and commands with `user`, sent as signed texts to the helper
+ * and its real processes.
+ */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

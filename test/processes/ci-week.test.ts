@@ -1,4 +1,6 @@
-/** The example repository's job through a week of commits, on real nodes whose shop has a maintenance window. */
+/**
+ * The example repository's job through a week of commits, on real nodes whose shop has a maintenance window.
+ */
 import { execFile } from 'node:child_process';
 import { appendFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -75,7 +77,10 @@ it('each site ends the week with the newest green commit', { timeout: 8 * deadli
     expect(run.exitCode, `${day}: ${run.stdout}${run.stderr}`).toBe(exitCode);
   }
   const fileOf = (app: string, site: number) => join(work, `${app}-${site}`);
-  /** The service's own log of each configuration that it has loaded: the shared values, a slash, and the site's own. */
+  /**
+   * The service's own log of each configuration that it has loaded: the shared values, a slash, and the
+   * site's own.
+   */
   const loaded = (app: string, site: number) =>
     readFileSync(`${fileOf(app, site)}.log`, 'utf8')
       .trim()

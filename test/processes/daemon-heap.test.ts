@@ -6,8 +6,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createPlace, type Place } from './support.ts';
 
 /**
- * Loaded before a program: when the program ends, it allocates many objects, keeps some for a while, and reports the
- * size of V8's young generation.
+ * Loaded before a program: when the program ends, it allocates many objects, keeps some for a while, and
+ * reports the size of V8's young generation.
  */
 const burst = `
   import { writeFileSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** What an operator reads after a bad release. The member is real, and its service is a Node program that logs to a file. */
+/**
+ * What an operator reads after a bad release. The member is real, and its service is a Node program that logs
+ * to a file.
+ */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';

@@ -1,4 +1,7 @@
-/** The levels, trials and CI job of docs/operating/fleet.md, with the commands read from the page and run by a shell on four real nodes. */
+/**
+ * The levels, trials and CI job of docs/operating/fleet.md, with the commands read from the page and run by a
+ * shell on four real nodes.
+ */
 import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

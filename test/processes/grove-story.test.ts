@@ -1,4 +1,7 @@
-/** The first day of a grove, as its operators live it: three nodes started by hand, one of them away for a while. */
+/**
+ * The first day of a grove, as its operators live it: three nodes started by hand, one of them away for a
+ * while.
+ */
 
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';

@@ -1,4 +1,6 @@
-/** Unauthenticated packets to a node's port: noise, damaged and repeated packets, and floods of handshakes. */
+/**
+ * Unauthenticated packets to a node's port: noise, damaged and repeated packets, and floods of handshakes.
+ */
 
 import { randomBytes } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';

@@ -59,7 +59,8 @@ describe('a member that announces what it never delivers', () => {
     const peer = await greet(endpoint, grove.member, { ...hello(), push: 'hello' });
     await expectService(grove);
     const { current_seq } = await statusOf(grove.member);
-    // By this round of announcements the honest links have heard what the member holds, and have nothing to send it.
+    // By this round of announcements the honest links have heard what the member holds, and have nothing to
+    // send it.
     while ((await nextLine(peer, 'hello')).our_seq !== current_seq);
     let lying = true;
     const liar = (async () => {

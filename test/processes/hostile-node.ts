@@ -1,4 +1,7 @@
-/** A real `seedlingd` as an attacker's target: its operator, its log, its memory, and whether it still does its work. */
+/**
+ * A real `seedlingd` as an attacker's target: its operator, its log, its memory, and whether it still does
+ * its work.
+ */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -185,7 +188,9 @@ export async function statusOf(node: NodeProcess): Promise<GroveStatus> {
 
 let published = 0;
 
-/** The proof of life: both nodes answer their operator, and what the leader publishes arrives at the member. */
+/**
+ * The proof of life: both nodes answer their operator, and what the leader publishes arrives at the member.
+ */
 export async function expectService({ leader, member }: HostileGrove): Promise<void> {
   await Promise.all([leader.request('/server/ping'), member.request('/server/ping')]);
   published += 1;

@@ -1,6 +1,6 @@
 /**
- * An operator's key that misuses the interface: invalid, unfinished and too many requests, and readers that do not
- * read.
+ * An operator's key that misuses the interface: invalid, unfinished and too many requests, and readers that
+ * do not read.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -142,7 +142,10 @@ describe('a method', () => {
     return kinds.includes(null) ? null : kinds.flatMap((some) => some ?? []);
   }
 
-  /** The parameters of a method in the contract, and valid values for the required ones. No test sends these alone. */
+  /**
+   * The parameters of a method in the contract, and valid values for the required ones. No test sends these
+   * alone.
+   */
   function paramsOf(entry: Entry): { readonly fields: [string, z.ZodType][]; readonly valid: Params } {
     const schema = entry.params();
     // An app's definition is no plain object: it has a parser and tests of its own.
@@ -238,7 +241,8 @@ describe('a reader of events that does not read', () => {
     const own = await connect();
     let stream: Stream | null = null;
     let take: ((line: string) => void) | null = null;
-    // The node has sent what the connection's buffers hold before anybody reads: those bytes are kept for later.
+    // The node has sent what the connection's buffers hold before anybody reads: those bytes are kept for
+    // later.
     const decoder = new TextDecoder();
     let rest = '';
     const split = (): void => {

@@ -1,6 +1,6 @@
 /**
- * Many open pages on a busy node, some of which do not read: their memory, their lost records, and that the node and
- * other pages are unaffected.
+ * Many open pages on a busy node, some of which do not read: their memory, their lost records, and that the
+ * node and other pages are unaffected.
  */
 
 import { connect } from 'node:net';
@@ -51,7 +51,8 @@ describe('pages on a busy node, half of which do not read', () => {
     await publishMany(readers);
     const before = await metric('process_resident_memory_bytes');
 
-    // First the buffers of the sockets fill, then what the node holds for each page, then the ring goes round.
+    // First the buffers of the sockets fill, then what the node holds for each page, then the ring goes
+    // round.
     while ((await waitingBytes()) < idlersCount * waitingBytesMax) await publishMany(readers);
     const full = await recordsSoFar();
     while ((await recordsSoFar()) < full + 2 * recordsKept) await publishMany(readers);
@@ -87,7 +88,10 @@ describe('a connection that was opened ahead and never used', () => {
   });
 });
 
-/** Opens a connection, sends no request, and resolves with the bytes that the server sent before it closed the connection. */
+/**
+ * Opens a connection, sends no request, and resolves with the bytes that the server sent before it closed the
+ * connection.
+ */
 async function saidOnUnusedConnection(): Promise<string> {
   const { hostname, port } = new URL(page.origin);
   const socket = connect(Number(port), hostname);

@@ -1,6 +1,7 @@
 /**
- * Any node killed at any moment, in the midst of a stream of publishes, and started again: nothing is lost that was
- * stored, and nobody has to do anything. `KILL_ROUNDS` in the environment makes more kills, `KILL_SEED` repeats a run.
+ * Any node killed at any moment, in the midst of a stream of publishes, and started again: nothing is lost
+ * that was stored, and nobody has to do anything. `KILL_ROUNDS` in the environment makes more kills,
+ * `KILL_SEED` repeats a run.
  */
 import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';

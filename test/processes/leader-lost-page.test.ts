@@ -1,6 +1,7 @@
 /**
- * The way from a backup to a new machine in docs/operating/recovery.md, followed command by command: the commands are read from the
- * page. The other ways need no machines of their own, and are in `leader-procedures.test.ts`.
+ * The way from a backup to a new machine in docs/operating/recovery.md, followed command by command: the
+ * commands are read from the page. The other ways need no machines of their own, and are in
+ * `leader-procedures.test.ts`.
  */
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

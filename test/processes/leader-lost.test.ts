@@ -1,4 +1,7 @@
-/** A leader that is killed for good: a standby goes on with one command, and the old leader follows when it comes back. */
+/**
+ * A leader that is killed for good: a standby goes on with one command, and the old leader follows when it
+ * comes back.
+ */
 
 import { cpSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

@@ -73,7 +73,10 @@ describe('a leader restored from an old backup', () => {
     await a.stop();
   });
 
-  /** Grows a grove of two to number 5, keeps a copy of the leader's directory at 2, and stops both. Returns the member. */
+  /**
+   * Grows a grove of two to number 5, keeps a copy of the leader's directory at 2, and stops both. Returns
+   * the member.
+   */
   async function growPastBackup(): Promise<Daemon> {
     const first = await place.start('a');
     const member = await place.start('b');

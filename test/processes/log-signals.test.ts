@@ -1,4 +1,7 @@
-/** The programs that run for long, and the signals that rules for rotating logs send. `owners-files.test.ts` has the helper. */
+/**
+ * The programs that run for long, and the signals that rules for rotating logs send. `owners-files.test.ts`
+ * has the helper.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';

@@ -1,4 +1,7 @@
-/** What Prometheus gets to see of a real node, and that the alerts of docs/monitoring fire in a real Prometheus. */
+/**
+ * What Prometheus gets to see of a real node, and that the alerts of docs/monitoring fire in a real
+ * Prometheus.
+ */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

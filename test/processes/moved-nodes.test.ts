@@ -1,4 +1,7 @@
-/** Nodes whose addresses change while they are off: how an operator brings them together again, without leaving the grove. */
+/**
+ * Nodes whose addresses change while they are off: how an operator brings them together again, without
+ * leaving the grove.
+ */
 
 import { afterEach, describe, expect, it } from 'vitest';
 import { unusedPort } from '../unused-port.ts';

@@ -1,6 +1,6 @@
 /**
- * Several machines on one: network namespaces joined by cables, on which a test can lose what it likes. Nothing outside them
- * is reached or changed.
+ * Several machines on one: network namespaces joined by cables, on which a test can lose what it likes.
+ * Nothing outside them is reached or changed.
  */
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
@@ -13,7 +13,10 @@ export interface Machine {
   readonly ip: string;
   /** The command that runs another one on this machine. */
   readonly enter: readonly string[];
-  /** Packets that arrive over the cable and match one of these nftables expressions are lost. Replaces the ones before. */
+  /**
+   * Packets that arrive over the cable and match one of these nftables expressions are lost. Replaces the
+   * ones before.
+   */
   lose(...packets: readonly string[]): Promise<void>;
   /** Another address on the cable, in place of the one before. */
   move(ip: string): Promise<void>;

@@ -1,4 +1,7 @@
-/** A site without QUIC behind a path that drops long packets without a word. Each machine is a network namespace. */
+/**
+ * A site without QUIC behind a path that drops long packets without a word. Each machine is a network
+ * namespace.
+ */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { promisify } from 'node:util';

@@ -1,4 +1,7 @@
-/** One short run of the test from outside, which test/outside has. `npm run test:long` plays many seeds with all kinds of faults. */
+/**
+ * One short run of the test from outside, which test/outside has. `npm run test:long` plays many seeds with
+ * all kinds of faults.
+ */
 import { execFile } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -1,4 +1,7 @@
-/** An app of root with a file in a directory of the user nobody, for whom the built helper starts real processes. */
+/**
+ * An app of root with a file in a directory of the user nobody, for whom the built helper starts real
+ * processes.
+ */
 import { execFileSync, fork } from 'node:child_process';
 import { once } from 'node:events';
 import {

@@ -18,7 +18,10 @@ async function publishesOf({ dataDir }: Daemon): Promise<readonly Publish[]> {
   return frame.type === 'convergence' ? frame.publishes : [];
 }
 
-/** A line with latency from a node on IPv6 to one on IPv4. It drops the datagrams of all other nodes. Returns the address to dial. */
+/**
+ * A line with latency from a node on IPv6 to one on IPv4. It drops the datagrams of all other nodes. Returns
+ * the address to dial.
+ */
 async function slowLine(from: Daemon, to: Daemon, latencyMs: number): Promise<string> {
   const near = createSocket('udp6').bind(0, '::1');
   const far = createSocket('udp4').bind(0, '127.0.0.1');

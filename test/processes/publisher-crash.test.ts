@@ -1,13 +1,17 @@
 /**
- * A leader killed in the middle of publishing, at every step: whatever it had signed by then, nobody ever sees two payloads
- * under one number. `CRASH_ROUNDS` in the environment sets the number of kills; `npm run test:long` makes hundreds.
+ * A leader killed in the middle of publishing, at every step: whatever it had signed by then, nobody ever
+ * sees two payloads under one number. `CRASH_ROUNDS` in the environment sets the number of kills;
+ * `npm run test:long` makes hundreds.
  */
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { VersionId } from '../../src/node/protocol/types.ts';
 import { type Child, connectLocally, createPlace, ctl, type Place, startChild, within } from './support.ts';
 
-/** By default every step kills one leader in its first publish. Further rounds also kill leaders in their second. */
+/**
+ * By default every step kills one leader in its first publish. Further rounds also kill leaders in their
+ * second.
+ */
 const rounds = Number(process.env.CRASH_ROUNDS ?? '') || 6;
 const roundMsMax = 2_000;
 const leaderProgram = join(import.meta.dirname, 'programs/crashing-leader.mjs');
@@ -91,7 +95,8 @@ describe('a leader that is killed while it publishes', () => {
         ([number, hash]) => number > 3 && number < seq && stored.get(number)?.has([...hash].join()) !== true,
       );
       expect(unstored).toEqual([]);
-      // The window between signing and storing was really hit: those numbers were signed again, with another content.
+      // The window between signing and storing was really hit: those numbers were signed again, with another
+      // content.
       expect(severalHashes(signed).length).toBe(Math.ceil(rounds / steps.length));
       console.info(`${rounds} kills, ${newest} numbers, ${received.size} of them seen by the followers`);
     },

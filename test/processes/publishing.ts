@@ -34,7 +34,10 @@ export async function publishTo(
   }
 }
 
-/** Waits until the leader knows of one app that follows on each of these nodes. `rollout --wait` can end before it hears of a new app. */
+/**
+ * Waits until the leader knows of one app that follows on each of these nodes. `rollout --wait` can end
+ * before it hears of a new app.
+ */
 export async function appsReported(leader: Daemon, ...nodes: readonly Daemon[]): Promise<void> {
   const following = async () => {
     const { members } = (await leader.ask('grove', 'rollout')) as unknown as Rollout;
@@ -48,7 +51,10 @@ export async function appsReported(leader: Daemon, ...nodes: readonly Daemon[]):
   });
 }
 
-/** Resolves when a leader knows that all linked members hold its newest version. A member without it gets no proof of its removal. */
+/**
+ * Resolves when a leader knows that all linked members hold its newest version. A member without it gets no
+ * proof of its removal.
+ */
 export async function levelWith(leader: Daemon): Promise<void> {
   const { current_seq } = (await leader.ask('grove', 'status')) as { readonly current_seq: number };
   await peersAre(
@@ -58,7 +64,10 @@ export async function levelWith(leader: Daemon): Promise<void> {
   );
 }
 
-/** Resolves when every pair of these nodes has a link. `grove join` may return before the others have heard of the member. */
+/**
+ * Resolves when every pair of these nodes has a link. `grove join` may return before the others have heard of
+ * the member.
+ */
 export async function allLinked(...nodes: readonly Daemon[]): Promise<void> {
   for (const node of nodes) {
     const others = nodes.filter((other) => other !== node);

@@ -1,4 +1,7 @@
-/** Nodes whose disk answers reads of the database with EIO: for a moment, for a while, or for good. Needs a C compiler. */
+/**
+ * Nodes whose disk answers reads of the database with EIO: for a moment, for a while, or for good. Needs a C
+ * compiler.
+ */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, statSync, watch, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

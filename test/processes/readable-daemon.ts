@@ -8,7 +8,10 @@ const mountParts = `
 for part in dist migrations node_modules; do mkdir "$1/$part"; mount --bind "$0/$part" "$1/$part"; done
 shift; exec "$@"`;
 
-/** Mounts the installation below `directory`, where only the node sees it, and starts the node with these options of `setpriv`. */
+/**
+ * Mounts the installation below `directory`, where only the node sees it, and starts the node with these
+ * options of `setpriv`.
+ */
 export function asAnotherUser(directory: string, setprivOptions: readonly string[]): StartOptions {
   mkdirSync(directory, { mode: 0o755 });
   copyFileSync(join(root, 'package.json'), join(directory, 'package.json'));

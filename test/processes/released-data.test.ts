@@ -1,24 +1,34 @@
 /**
- * Each `test/released/format-N` that is used here has the data directory of a released leader, and that program's last answers. In formats 24 and 27, the app
- * `vault` fails unless it gets the grove's secret.
+ * Each `test/released/format-N` that is used here has the data directory of a released leader, and that
+ * program's last answers. In formats 24 and 27, the app `vault` fails unless it gets the grove's secret.
  *
  * - Format 24, of 0.4.0: `shop` has undone a value, and `sign` is held.
- * - Format 27, of 0.5.0, with a backup: the capacity is raised, and versions are stored compressed. The apps are signed. `vault` was restarted,
- *   `kiosk` waits for the hours 03:00-04:00, and `shop` runs the value of a trial that has passed.
- * - Format 30, of 0.6.0, with the target directory `www`: `menu` runs the second release of its carried files.
- * - Format 31, of 0.7.0, likewise: the second release of `shop` has turned the link `current`, and the service has changed a kept file.
- * - Format 32, of 0.8.0, likewise: `shop` had the pages 1 to 4, of which 3 failed. Each migration added its page to the file `migrated`.
- * - Format 33, of 0.9.0, likewise, with a recovery file of releases: `shop` had the pages 1 to 5, of which 3 failed and 4 was rolled back.
- * - Format 34, of 0.10.0, likewise: `shop` had the pages 1 to 4, of which 3 failed. Then page 1 was deployed again.
- * - Format 34 too, of 0.11.0 inside a program, which published a param and a secret: `shop` had the pages 1 to 4, of which 3 failed.
- * - Format 34 too, of 0.12.0 with `notify`: the same pages, and the notifier has told the failure and its end.
+ * - Format 27, of 0.5.0, with a backup: the capacity is raised, and versions are stored compressed. The apps
+ *   are signed. `vault` was restarted, `kiosk` waits for the hours 03:00-04:00, and `shop` runs the value of
+ *   a trial that has passed.
+ * - Format 30, of 0.6.0, with the target directory `www`: `menu` runs the second release of its carried
+ *   files.
+ * - Format 31, of 0.7.0, likewise: the second release of `shop` has turned the link `current`, and the
+ *   service has changed a kept file.
+ * - Format 32, of 0.8.0, likewise: `shop` had the pages 1 to 4, of which 3 failed. Each migration added its
+ *   page to the file `migrated`.
+ * - Format 33, of 0.9.0, likewise, with a recovery file of releases: `shop` had the pages 1 to 5, of which 3
+ *   failed and 4 was rolled back.
+ * - Format 34, of 0.10.0, likewise: `shop` had the pages 1 to 4, of which 3 failed. Then page 1 was deployed
+ *   again.
+ * - Format 34 too, of 0.11.0 inside a program, which published a param and a secret: `shop` had the pages 1
+ *   to 4, of which 3 failed.
+ * - Format 34 too, of 0.12.0 with `notify`: the same pages, and the notifier has told the failure and its
+ *   end.
  *
- * The formats of `groves` have a leader `office` and a member `site`, which have used what their release offered: values on three levels, a secret,
- * a token, a standby, a recovery key, a signed app `shop`, and a trial of `server` that has passed. The site's app `web` writes `server` and
- * the secret to `www/web.conf`, and a line to `www/runs` at each run. From 0.1.0 on there is an encrypted backup of the leader.
- * The grove of 0.14.0 has also reverted a group's value, and resumed `shop` from the leader, which repaired a hand edit. Beside it lies the
- * directory `till` of a program, whose config has accepted the `port` 80 and a secret, and then refused the `port` eighty.
- * In the groves of 0.15.0 and 0.16.0, `web` comes after `shop`. The third release of `shop` was rolled back, and a `price` of 40 from a file was undone.
+ * The formats of `groves` have a leader `office` and a member `site`, which have used what their release
+ * offered: values on three levels, a secret, a token, a standby, a recovery key, a signed app `shop`, and a
+ * trial of `server` that has passed. The site's app `web` writes `server` and the secret to `www/web.conf`,
+ * and a line to `www/runs` at each run. From 0.1.0 on there is an encrypted backup of the leader. The grove
+ * of 0.14.0 has also reverted a group's value, and resumed `shop` from the leader, which repaired a hand
+ * edit. Beside it lies the directory `till` of a program, whose config has accepted the `port` 80 and a
+ * secret, and then refused the `port` eighty. In the groves of 0.15.0 and 0.16.0, `web` comes after `shop`.
+ * The third release of `shop` was rolled back, and a `price` of 40 from a file was undone.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';

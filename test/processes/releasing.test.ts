@@ -1,7 +1,7 @@
 /**
- * Plays docs/releasing.md and the special cases of docs/reference/releases.md as they stand: two colleagues and a job, each with a clone
- * and keys of their own, and three sites.
- * Each site has its own `machine/` in a mount namespace, where a small `systemctl` runs the released program as a real process.
+ * Plays docs/releasing.md and the special cases of docs/reference/releases.md as they stand: two colleagues
+ * and a job, each with a clone and keys of their own, and three sites. Each site has its own `machine/` in a
+ * mount namespace, where a small `systemctl` runs the released program as a real process.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

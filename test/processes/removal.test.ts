@@ -1,4 +1,7 @@
-/** Removing members and leaders with the command line, in a grove in which one member runs the previous release. */
+/**
+ * Removing members and leaders with the command line, in a grove in which one member runs the previous
+ * release.
+ */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { unpackReleased } from '../released/program.ts';
 import { allLinked, formGrove, levelWith } from './publishing.ts';

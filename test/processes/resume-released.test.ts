@@ -1,4 +1,7 @@
-/** A grove in which the hub, which is also the standby, runs the last release. The site has only IPv6 and the leader only IPv4, so the hub carries all between them. */
+/**
+ * A grove in which the hub, which is also the standby, runs the last release. The site has only IPv6 and the
+ * leader only IPv4, so the hub carries all between them.
+ */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** `run` with real nodes and the real command line. The site reaches the leader only through a hub, because they share no address family. */
+/**
+ * `run` with real nodes and the real command line. The site reaches the leader only through a hub, because
+ * they share no address family.
+ */
 import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';

@@ -1,4 +1,7 @@
-/** A secret on its way to apps, on real nodes: it reaches those that need it and leaves no trace anywhere else. */
+/**
+ * A secret on its way to apps, on real nodes: it reaches those that need it and leaves no trace anywhere
+ * else.
+ */
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';

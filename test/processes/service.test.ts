@@ -1,4 +1,6 @@
-/** The programs as systemd starts them, with Python in its place. `npm run test:packages` has the real one. */
+/**
+ * The programs as systemd starts them, with Python in its place. `npm run test:packages` has the real one.
+ */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -90,7 +92,10 @@ it.runIf(canMount)('a running helper makes way for a new one when root has chang
   await expect.poll(() => child.exitCode, { timeout: 15_000 }).toBe(0);
 });
 
-/** Installs an app of the user `daemon`. Returns a function that runs it, and gives the worker's process id and groups. */
+/**
+ * Installs an app of the user `daemon`. Returns a function that runs it, and gives the worker's process id
+ * and groups.
+ */
 function appOfDaemon(perform: Parameters<typeof portOf>[0]) {
   const [apps, ran] = [place.directory('apps'), join(place.path, 'ran')];
   const app = { app: 'web', user: 'daemon', on_change: ['sh', '-c', `echo $PPID $(id -G) > ${ran}`] };

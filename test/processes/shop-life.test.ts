@@ -1,4 +1,7 @@
-/** The job of docs/example-repository, unchanged and with a key that may only publish, through the life of one shop on real nodes. */
+/**
+ * The job of docs/example-repository, unchanged and with a key that may only publish, through the life of one
+ * shop on real nodes.
+ */
 import { execFile } from 'node:child_process';
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

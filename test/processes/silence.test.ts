@@ -1,6 +1,6 @@
 /**
- * Connections that end in silence: between machines whose network drops packets, and to a node that was killed. Both ends need
- * half a minute to notice, so these tests wait together.
+ * Connections that end in silence: between machines whose network drops packets, and to a node that was
+ * killed. Both ends need half a minute to notice, so these tests wait together.
  */
 
 import { execFile } from 'node:child_process';
@@ -70,7 +70,10 @@ async function formGrove(machines: Own<TwoMachines>): Promise<Own<Grove>> {
   return { leader, member, expect };
 }
 
-/** Publishes a value too long for one packet, and waits until the log of the other node says that it applied that. */
+/**
+ * Publishes a value too long for one packet, and waits until the log of the other node says that it applied
+ * that.
+ */
 async function converge({ leader, member, expect }: Own<Grove>, letter: string): Promise<void> {
   const { seq } = await leader.ask('grove', 'param', 'set', 'notice', letter.repeat(5_000));
   const applied = () =>

@@ -1,4 +1,7 @@
-/** An installation whose better-sqlite3 has no usable binary. `npm run test:npm-package` runs the advice with each npm. */
+/**
+ * An installation whose better-sqlite3 has no usable binary. `npm run test:npm-package` runs the advice with
+ * each npm.
+ */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';

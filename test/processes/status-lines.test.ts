@@ -1,4 +1,7 @@
-/** Status lines and the return of a replaced machine with real nodes and the root helper, beside a node of the previous release. */
+/**
+ * Status lines and the return of a replaced machine with real nodes and the root helper, beside a node of the
+ * previous release.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { makeSigningKey } from '../deploy/apps/signing-key.ts';

@@ -1,6 +1,7 @@
 /**
- * A team's month through the example's `ci.sh`, in a seeded random order, on real nodes. Nothing that a person took back returns without
- * a refusal, and the job is green whenever the files say what the team wants. The tills are asked what they run, and not Grove.
+ * A team's month through the example's `ci.sh`, in a seeded random order, on real nodes. Nothing that a
+ * person took back returns without a refusal, and the job is green whenever the files say what the team
+ * wants. The tills are asked what they run, and not Grove.
  */
 import { execFile } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -17,7 +18,10 @@ const subjects = ['price', 'town', 'region', 'password', 'release'] as const;
 type Subject = (typeof subjects)[number];
 /** The shops go by their numbers. The first is called like the job's `--try-on 2`. */
 const [firstShop, secondShop] = ['2', '104'];
-/** What the second shop's till runs with, and the notice, which only scripts read. Without a town of its own, the shop has the grove's. */
+/**
+ * What the second shop's till runs with, and the notice, which only scripts read. Without a town of its own,
+ * the shop has the grove's.
+ */
 type Wishes = Readonly<Record<Subject | 'motto' | 'notice', string>>;
 
 class Team {
@@ -291,7 +295,9 @@ class Team {
       .toBe(`${release} ${price} ${town} ${region} ${password} ${motto}\n`);
   }
 
-  /** A change of the town may be its removal, and the second shop is the only site that the south ever has. */
+  /**
+   * A change of the town may be its removal, and the second shop is the only site that the south ever has.
+   */
   #another(subject: Subject | 'motto' | 'notice'): string {
     this.#count += 1;
     if (subject === 'region') return this.#files.region === 'north' ? 'south' : 'north';

@@ -1,6 +1,7 @@
 /**
- * Scripts that were written for the last release work with today's programs. `RECORD=1 npx vitest run test/processes/transcripts` records
- * its transcript with its own programs, and reads its guide from git.
+ * Scripts that were written for the last release work with today's programs.
+ * `RECORD=1 npx vitest run test/processes/transcripts` records its transcript with its own programs, and
+ * reads its guide from git.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';

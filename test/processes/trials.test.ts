@@ -1,4 +1,7 @@
-/** Trials on real nodes, through the command line. The whole nodes of test/deploy/trials/actors have the other cases. */
+/**
+ * Trials on real nodes, through the command line. The whole nodes of test/deploy/trials/actors have the other
+ * cases.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';

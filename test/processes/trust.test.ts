@@ -55,7 +55,10 @@ interface Trace {
   readonly events: number;
 }
 
-/** What of a node would show that a stranger got anywhere. Waits until only the member and this request are connected. */
+/**
+ * What of a node would show that a stranger got anywhere. Waits until only the member and this request are
+ * connected.
+ */
 async function traceOf(node: NodeProcess): Promise<Trace> {
   const { grove } = await vi.waitFor(
     async () => {

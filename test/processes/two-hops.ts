@@ -1,7 +1,7 @@
 /**
- * A grove in which some members reach the leader only through others: the leader listens on IPv4 only, the far members on
- * IPv6 only, and those between them on both. A stopped node, a full disk, a failing command and a revocation can be
- * caused on far members.
+ * A grove in which some members reach the leader only through others: the leader listens on IPv4 only, the
+ * far members on IPv6 only, and those between them on both. A stopped node, a full disk, a failing command
+ * and a revocation can be caused on far members.
  */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,11 +23,15 @@ export interface TwoHops {
   /** Never linked with the leader. Labels: `far-1` and so on. */
   readonly far: readonly Daemon[];
   /**
-   * Stops `far-1`, fills the disk of `far-2`, lets a command of `far-3` fail, revokes `far-4` and invites `laptop`, which
-   * does not exist. Then publishes a value, and returns the start time of the publish by `performance.now()`.
+   * Stops `far-1`, fills the disk of `far-2`, lets a command of `far-3` fail, revokes `far-4` and invites
+   * `laptop`, which does not exist. Then publishes a value, and returns the start time of the publish by
+   * `performance.now()`.
    */
   makeTrouble(): Promise<number>;
-  /** Starts `far-1` again, frees the disk of `far-2` and repairs the command of `far-3`. Then publishes a value too. */
+  /**
+   * Starts `far-1` again, frees the disk of `far-2` and repairs the command of `far-3`. Then publishes a
+   * value too.
+   */
   heal(): Promise<number>;
   /** Publishes a value, and returns the start time like the two methods above. */
   publish(value: string): Promise<number>;

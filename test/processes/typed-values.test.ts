@@ -1,4 +1,7 @@
-/** Any typed text reaches an app unchanged, except for CRLF: from arguments, files, standard input, settings, definitions and the page. */
+/**
+ * Any typed text reaches an app unchanged, except for CRLF: from arguments, files, standard input, settings,
+ * definitions and the page.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';

@@ -29,8 +29,9 @@ const leaderFirst: Way = ['leader first', ['leader', 'office', 'clinic']];
 const leaderLast: Way = ['leader last', ['clinic', 'office', 'leader']];
 
 /**
- * Longest time from a node's ready line to its links, as events tell it in whole seconds. Links come back within a tenth of a
- * second on an idle machine, and after 30 seconds if a node waits for the time-out of its old link.
+ * Longest time from a node's ready line to its links, as events tell it in whole seconds. Links come back
+ * within a tenth of a second on an idle machine, and after 30 seconds if a node waits for the time-out of its
+ * old link.
  */
 const linkAgainMs = 10_000;
 

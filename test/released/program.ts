@@ -1,4 +1,7 @@
-/** The programs of the last release, unpacked to run with today's packages. `scripts/pack-released.mjs` made the archive. */
+/**
+ * The programs of the last release, unpacked to run with today's packages. `scripts/pack-released.mjs` made
+ * the archive.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -1,4 +1,7 @@
-/** Where the Node of a package comes from, tried with a local server that is laid out like that of Node's makers. */
+/**
+ * Where the Node of a package comes from, tried with a local server that is laid out like that of Node's
+ * makers.
+ */
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { once } from 'node:events';

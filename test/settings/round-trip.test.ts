@@ -146,7 +146,10 @@ async function build(
   request: Awaited<ReturnType<typeof requestOf>>,
   { members, groups, values, hasTrial }: Grove,
 ): Promise<void> {
-  /** Random steps break rules: two equal labels, two groups of a member with one param. A refused step is skipped. */
+  /**
+   * Random steps break rules: two equal labels, two groups of a member with one param. A refused step is
+   * skipped.
+   */
   const isTaken = (...call: Parameters<typeof request>) =>
     request(...call).then(
       () => true,

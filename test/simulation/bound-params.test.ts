@@ -1,4 +1,6 @@
-/** Apps in simulated worlds: nodes that die anywhere around a change, disks that fill up, commands that fail. */
+/**
+ * Apps in simulated worlds: nodes that die anywhere around a change, disks that fill up, commands that fail.
+ */
 import { describe, expect, it } from 'vitest';
 import { boundParamsFollow } from '../../src/simulation/checks/bound-params-follow.ts';
 import type { CrashPoint } from '../../src/simulation/world/simulated-disk.ts';

@@ -1,4 +1,7 @@
-/** The public entry of the simulation. `npm run test:npm-package` runs the manual's example from an installed package, with its types. */
+/**
+ * The public entry of the simulation. `npm run test:npm-package` runs the manual's example from an installed
+ * package, with its types.
+ */
 
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';

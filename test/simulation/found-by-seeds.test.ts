@@ -1,4 +1,7 @@
-/** The smallest plans of faults that random plans have found. Those of `everything-briefly` run in the network of their seed. */
+/**
+ * The smallest plans of faults that random plans have found. Those of `everything-briefly` run in the network
+ * of their seed.
+ */
 import { expect, it } from 'vitest';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
 import { everything, everythingBriefly } from '../../src/simulation/scenarios/everything.ts';

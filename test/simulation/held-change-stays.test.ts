@@ -1,4 +1,7 @@
-/** The check `held-change-stays`: quiet in each way in which a change is lost, and loud with a planted mistake. */
+/**
+ * The check `held-change-stays`: quiet in each way in which a change is lost, and loud with a planted
+ * mistake.
+ */
 import { describe, expect, it } from 'vitest';
 import type { DeployStore } from '../../src/deploy/ports.ts';
 import type { Check } from '../../src/simulation/checks/index.ts';
@@ -9,7 +12,10 @@ const lostChanges = (from: number) =>
   at(from, { do: 'revoke', node: 4 }, { do: 'publish', name: 'motd', value: 'lost' });
 const later = publishes(4 * minute, 1, second);
 
-/** The recovery goes on from the version before the node's removal, and its answer names the node as a member again. */
+/**
+ * The recovery goes on from the version before the node's removal, and its answer names the node as a member
+ * again.
+ */
 const recoveryOfRemoved = (...meanwhile: Plan): Plan => [
   ...at(0, { do: 'recovery-key' }),
   ...at(2 * second, { do: 'revoke', node: 2 }),

@@ -1,4 +1,7 @@
-/** Groves behind NAT: links stay, changes arrive, and idle members are quiet. The field bench plays a thousand members. */
+/**
+ * Groves behind NAT: links stay, changes arrive, and idle members are quiet. The field bench plays a thousand
+ * members.
+ */
 
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { bookOf } from '../../actors/address-book.ts';

@@ -1,6 +1,6 @@
 /**
- * Changes of leaders with mistakes planted in the order of payloads. The checks find each one, because they use
- * their own order, derived from the written rules.
+ * Changes of leaders with mistakes planted in the order of payloads. The checks find each one, because they
+ * use their own order, derived from the written rules.
  */
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import type * as PayloadOrder from '../../src/node/protocol/payload/payload-order.ts';
@@ -14,7 +14,8 @@ const orderModule = '../../src/node/protocol/payload/payload-order.ts';
 let scenarioNamed: typeof import('../../src/simulation/scenarios/index.ts').scenarioNamed;
 let playScenario: typeof import('../../src/simulation/scenarios/play-scenario.ts').playScenario;
 
-// Other test files of this process have loaded the same modules: these here are loaded anew, and forgotten at the end.
+// Other test files of this process have loaded the same modules: these here are loaded anew, and forgotten at
+// the end.
 beforeAll(async () => {
   vi.resetModules();
   vi.doMock(orderModule, async (original) => {

@@ -1,11 +1,17 @@
-/** The check `members-find-back` notices nodes that give up their ways in. `scenarios.test.ts` plays the same faults without a mistake. */
+/**
+ * The check `members-find-back` notices nodes that give up their ways in. `scenarios.test.ts` plays the same
+ * faults without a mistake.
+ */
 import { expect, it } from 'vitest';
 import type { DeployPorts } from '../../src/deploy/actors/deploy-ports.ts';
 import { lostHubs } from '../../src/simulation/scenarios/lost-hubs.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
 import { withLinks } from './planted-links.ts';
 
-/** Asks no unknown key for an introduction, and never dials an address again at which another key has answered. */
+/**
+ * Asks no unknown key for an introduction, and never dials an address again at which another key has
+ * answered.
+ */
 function forgetful(ports: DeployPorts): DeployPorts {
   const forgotten = new Set<string>();
   const transport = withLinks(ports.transport, (link) => link);

@@ -1,4 +1,7 @@
-/** The check that judges by a modelled machine finds each step that is left out, in a plan that passes with the step. */
+/**
+ * The check that judges by a modelled machine finds each step that is left out, in a plan that passes with
+ * the step.
+ */
 import { expect, it } from 'vitest';
 import type { DeployPorts } from '../../src/deploy/actors/deploy-ports.ts';
 import type { Plan } from '../../src/simulation/plan/index.ts';

@@ -1,11 +1,16 @@
-/** The check `no-ok-is-undone`. The scenarios about leaders and backups show that it is quiet for each cause that excuses a loss. */
+/**
+ * The check `no-ok-is-undone`. The scenarios about leaders and backups show that it is quiet for each cause
+ * that excuses a loss.
+ */
 import { expect, it } from 'vitest';
 import { noOkIsUndone } from '../../src/simulation/checks/no-ok-is-undone.ts';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
 import { at, minute, publishes, second } from '../../src/simulation/scenarios/steps.ts';
 import type { Check } from '../../src/simulation/world/world.ts';
 
-/** Plants a disk that goes back by itself: the plan restores it, and this hides the restore from the check. */
+/**
+ * Plants a disk that goes back by itself: the plan restores it, and this hides the restore from the check.
+ */
 const hidesRestores: Check = {
   name: 'hides-restores',
   stored: (world) => {

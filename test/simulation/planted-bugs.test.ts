@@ -1,6 +1,6 @@
 /**
- * Plants one bug into each simulated world (in a disk, a link, a signer, a clock or a step of a machine) and shows
- * that the matching check reports it. A check that never fails proves nothing.
+ * Plants one bug into each simulated world (in a disk, a link, a signer, a clock or a step of a machine) and
+ * shows that the matching check reports it. A check that never fails proves nothing.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -109,7 +109,8 @@ describe('a report that its author did not make, or made long ago, is found', ()
         value: (...[snapshot, event, scope]: Parameters<typeof reports.transition>) => {
           const { known, membership } = snapshot.context;
           if (!event.type.startsWith('reports.')) return reports.transition(snapshot, event, scope);
-          // Nodes forward each new report of the leader over all links: without this comparison it would circulate for ever.
+          // Nodes forward each new report of the leader over all links: without this comparison it would
+          // circulate for ever.
           const leader = membership?.leaderFingerprint ?? '';
           const kept = known.filter((author) => author === leader);
           const context = { ...snapshot.context, known: kept };

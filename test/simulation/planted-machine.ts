@@ -1,4 +1,7 @@
-/** Mistakes that leave out a step between an app's files and its running service. Each one changes the ports of one process. */
+/**
+ * Mistakes that leave out a step between an app's files and its running service. Each one changes the ports
+ * of one process.
+ */
 import type { DeployPorts } from '../../src/deploy/actors/deploy-ports.ts';
 
 export type MachineMistake = keyof typeof machineMistakes;

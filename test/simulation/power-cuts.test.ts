@@ -2,7 +2,10 @@
 import { expect, it } from 'vitest';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
 
-/** Three nodes, of which the leader and one member lose power so long after a publish: the numbers on their disks. */
+/**
+ * Three nodes, of which the leader and one member lose power so long after a publish: the numbers on their
+ * disks.
+ */
 function leftAfter(waitMs: number, ...before: Plan): { readonly leader: number; readonly member: number } {
   const left = { leader: 0, member: 0 };
   const plan: Plan = [

@@ -1,4 +1,7 @@
-/** The check `removed-stays-out` finds planted mistakes. The library of scenarios plays the same grove without one. */
+/**
+ * The check `removed-stays-out` finds planted mistakes. The library of scenarios plays the same grove without
+ * one.
+ */
 import { expect, it } from 'vitest';
 import { noteGreeted, welcomePeer } from '../../machines/links/link-steps.ts';
 import { on } from '../../machines/links/links-machine.ts';

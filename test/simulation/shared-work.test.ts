@@ -1,4 +1,6 @@
-/** The savings of a simulated world change no result: batched writes, and reports that need no verification. */
+/**
+ * The savings of a simulated world change no result: batched writes, and reports that need no verification.
+ */
 import { expect, it } from 'vitest';
 import { signatureDomains, signedBytes } from '../../src/node/protocol/index.ts';
 import { play } from '../../src/simulation/plan/index.ts';

@@ -1,4 +1,7 @@
-/** `node --import` of this file lets a worker of the tests import TypeScript with JSX, which Node's own removal of types refuses. */
+/**
+ * `node --import` of this file lets a worker of the tests import TypeScript with JSX, which Node's own
+ * removal of types refuses.
+ */
 
 import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';

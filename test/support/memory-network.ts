@@ -1,7 +1,7 @@
 /**
- * An in-memory network for tests of whole nodes: links with the promises of the transport port, a trust gate that
- * closes links after the handshake as TLS 1.3 does, cuts between two nodes, and nodes that vanish. It runs on the
- * clock that the test passes in.
+ * An in-memory network for tests of whole nodes: links with the promises of the transport port, a trust gate
+ * that closes links after the handshake as TLS 1.3 does, cuts between two nodes, and nodes that vanish. It
+ * runs on the clock that the test passes in.
  */
 import type {
   DialFailure,

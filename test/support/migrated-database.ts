@@ -1,4 +1,7 @@
-/** An empty database for tests that judge no migration. The migrations take longer than most such tests, so a worker runs them once. */
+/**
+ * An empty database for tests that judge no migration. The migrations take longer than most such tests, so a
+ * worker runs them once.
+ */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { openStore } from '../../src/node/store/index.ts';

@@ -1,4 +1,7 @@
-/** A node's signer in plain JavaScript. It opens secrets too, which takes more code than signing: the page does without. */
+/**
+ * A node's signer in plain JavaScript. It opens secrets too, which takes more code than signing: the page
+ * does without.
+ */
 
 import { signerOfSeed } from '../../src/node/protocol/crypto/ed25519.ts';
 import { type Agree, agreeWith } from '../../src/node/protocol/crypto/hpke.ts';

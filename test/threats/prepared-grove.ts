@@ -1,6 +1,7 @@
 /**
- * A grove of real nodes in this process, with all that a grove can have: standbys, a recovery key, secrets and a token. Some of its
- * nodes have joined and were stopped, so that a test can play them by hand with their keys.
+ * A grove of real nodes in this process, with all that a grove can have: standbys, a recovery key, secrets
+ * and a token. Some of its nodes have joined and were stopped, so that a test can play them by hand with
+ * their keys.
  */
 import { join } from 'node:path';
 import { expect, vi } from 'vitest';
@@ -35,7 +36,10 @@ export class PreparedGrove {
   readonly recoveryKey = join(this.#place.path, 'recovery.key');
   token = '';
 
-  /** `leader`, `reader` and `member` run. `insider`, `former`, `standby` and `dropped`, a second standby, are stopped. */
+  /**
+   * `leader`, `reader` and `member` run. `insider`, `former`, `standby` and `dropped`, a second standby, are
+   * stopped.
+   */
   async prepare(): Promise<void> {
     const leader = await this.start('leader');
     await leader.ask('grove', 'init', '--label', 'leader');
@@ -56,7 +60,10 @@ export class PreparedGrove {
     await Promise.all(played.map((name) => this.stop(name)));
   }
 
-  /** Waits for the member's report first, because a trial treats a member that never reported as following every param. */
+  /**
+   * Waits for the member's report first, because a trial treats a member that never reported as following
+   * every param.
+   */
   async stop(name: string): Promise<void> {
     await this.#reported(name);
     await this.named(name).node.close();
@@ -121,8 +128,9 @@ export class PreparedGrove {
 }
 
 /**
- * Greets a node with the key of `from`, claiming the version `seq`, and offers payloads. Returns all that the node said. A last line that is no message
- * makes the node end the link, after it has dealt with the lines before. With `stays`, the node has to end it by itself.
+ * Greets a node with the key of `from`, claiming the version `seq`, and offers payloads. Returns all that the
+ * node said. A last line that is no message makes the node end the link, after it has dealt with the lines
+ * before. With `stays`, the node has to end it by itself.
  */
 export async function talk(
   from: Pick<RealNode, 'identity'>,

@@ -1,4 +1,7 @@
-/** The row of a stolen standby in docs/threat-model.md, on real nodes and with the product's own commands. One member is off meanwhile. */
+/**
+ * The row of a stolen standby in docs/threat-model.md, on real nodes and with the product's own commands. One
+ * member is off meanwhile.
+ */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

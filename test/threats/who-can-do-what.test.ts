@@ -1,6 +1,6 @@
 /**
- * Tries each "cannot" of the table in docs/threat-model.md, on real nodes over real QUIC. The tests share one grove and run in order:
- * the last ones change its leader.
+ * Tries each "cannot" of the table in docs/threat-model.md, on real nodes over real QUIC. The tests share one
+ * grove and run in order: the last ones change its leader.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { askToEnrol, connectOperator, readLocalOperatorKey } from '../../src/node/operator/index.ts';

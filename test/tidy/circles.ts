@@ -1,4 +1,7 @@
-/** Files that import each other, directly or over others, can only be understood together. Types count as well. */
+/**
+ * Files that import each other, directly or over others, can only be understood together. Types count as
+ * well.
+ */
 import { posix } from 'node:path';
 import { importsOf } from './imports.ts';
 import { codeFiles, type Finding, type Tree } from './tree.ts';

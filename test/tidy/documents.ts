@@ -29,7 +29,10 @@ export function operatorEventTypes(tree: Tree): readonly string[] {
     });
 }
 
-/** docs/reference/errors.md lists refusals, abort reasons, close codes and exit codes, each in a section of its own. */
+/**
+ * docs/reference/errors.md lists refusals, abort reasons, close codes and exit codes, each in a section of
+ * its own.
+ */
 export function checkErrorCodes(tree: Tree): readonly Finding[] {
   const types = 'src/node/protocol/types.ts';
   const close = 'src/node/protocol/wire/close-codes.ts';

@@ -1,4 +1,7 @@
-/** The features of deploying import one way, and the daemon only puts them together with the node. Types count as well. */
+/**
+ * The features of deploying import one way, and the daemon only puts them together with the node. Types count
+ * as well.
+ */
 import { posix } from 'node:path';
 import { localImports } from './circles.ts';
 import { importsOf } from './imports.ts';
@@ -7,7 +10,10 @@ import { codeFiles, type Finding, pathsLike, type Tree } from './tree.ts';
 /** Each imports only those before it. */
 const features = ['files', 'apps', 'run', 'helper', 'rollouts', 'trials', 'releases'];
 
-/** The resources, ports and events that all features share. They lie below the features, and name only types of them. */
+/**
+ * The resources, ports and events that all features share. They lie below the features, and name only types
+ * of them.
+ */
 const shared = pathsLike(
   'src/deploy/actors/resources.ts',
   'src/deploy/actors/deploy-ports.ts',
@@ -22,7 +28,9 @@ const together = pathsLike(
   'src/deploy/actors/extend-commit.ts',
 );
 
-/** What operators ask of deploying lies above all features. These folders too import only those before them. */
+/**
+ * What operators ask of deploying lies above all features. These folders too import only those before them.
+ */
 const operate = [
   'contract',
   'words',

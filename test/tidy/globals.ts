@@ -1,4 +1,6 @@
-/** Time, randomness, the environment and the terminal belong to a few layers; everyone else is handed them. */
+/**
+ * Time, randomness, the environment and the terminal belong to a few layers; everyone else is handed them.
+ */
 import {
   codeFiles,
   type Finding,
@@ -103,7 +105,10 @@ function memberName(node: SyntaxNode): string | null {
   return nameOf(object) === 'globalThis' ? member : `${nameOf(object)}.${member}`;
 }
 
-/** False where an identifier only names a property, a method or a type: `clock.setTimeout(…)` is what we want to see. */
+/**
+ * False where an identifier only names a property, a method or a type: `clock.setTimeout(…)` is what we want
+ * to see.
+ */
 function isReference(parent: SyntaxNode | null, property: string): boolean {
   if (
     parent === null ||

@@ -1,6 +1,6 @@
 /**
- * Each promise of docs/guarantees.md names a rule and a proof that still exist. `links.ts` only finds a file that is gone, and a rule,
- * a check or a test can go while its file stays.
+ * Each promise of docs/guarantees.md names a rule and a proof that still exist. `links.ts` only finds a file
+ * that is gone, and a rule, a check or a test can go while its file stays.
  */
 import { posix } from 'node:path';
 import { type Finding, isNode, parse, type Tree, walk } from './tree.ts';
@@ -10,7 +10,10 @@ const checks = 'src/simulation/checks';
 /** The text of a link may contain a rule's id, which has brackets of its own. */
 const linkPattern = /\[(`[^`]+`|[^[\]]+)\]\(([^)#\s]+)[^)]*\)/g;
 
-/** A promise is an item of a list. The text of its links is the id of a rule, the name of a check, or a quoted part of a test's title. */
+/**
+ * A promise is an item of a list. The text of its links is the id of a rule, the name of a check, or a quoted
+ * part of a test's title.
+ */
 export function checkGuarantees(tree: Tree): readonly Finding[] {
   const lines = (tree.get(page) ?? '').split('\n');
   if (!lines.some(isPromise)) return [`${page}:1 has no promise`];

@@ -4,7 +4,10 @@ import { type Finding, lineAt, type Tree } from './tree.ts';
 
 const linkPattern = /\]\(([^)\s]+)\)/g;
 
-/** Every relative link of a Markdown page names a file or folder of the project and, after `#`, one of its headings. */
+/**
+ * Every relative link of a Markdown page names a file or folder of the project and, after `#`, one of its
+ * headings.
+ */
 export function checkLinks(tree: Tree): readonly Finding[] {
   return [...tree]
     .filter(([path]) => path.endsWith('.md'))
@@ -21,7 +24,10 @@ export function checkLinks(tree: Tree): readonly Finding[] {
 const pathPattern =
   /(?<=[`( ])(?:src|machines|actors|migrations|scripts|test|bench|docs|packaging)\/[\w./@*-]*[\w*]|(?<=`)\w[\w./-]*\.tsx?(?=`)/g;
 
-/** A page may leave out the beginning of a path. A path with capitals or `*` is a pattern, and the changelog speaks of earlier releases. */
+/**
+ * A page may leave out the beginning of a path. A path with capitals or `*` is a pattern, and the changelog
+ * speaks of earlier releases.
+ */
 export function checkNamedPaths(tree: Tree): readonly Finding[] {
   const paths = [...tree.keys()].map((path) => `/${path}/`);
   const exists = (name: string) => paths.some((path) => path.includes(`/${name}/`));

@@ -1,4 +1,7 @@
-/** Within the node and the daemon an exported name has one definition, so that a search for it finds one thing. */
+/**
+ * Within the node and the daemon an exported name has one definition, so that a search for it finds one
+ * thing.
+ */
 import {
   codeFiles,
   type Finding,
@@ -13,7 +16,9 @@ import {
 const folders = ['node', 'daemon', 'library', 'monitoring'];
 const nodeAndDaemon = pathsLike('machines/', 'actors/', ...folders.map((folder) => `src/${folder}/`));
 
-/** Overloads, and a value with a type of its name in the same file, are one definition. A re-export is none. */
+/**
+ * Overloads, and a value with a type of its name in the same file, are one definition. A re-export is none.
+ */
 export function checkExportedNames(tree: Tree): readonly Finding[] {
   const homes = new Map<string, string>();
   const findings: Finding[] = [];

@@ -1,4 +1,7 @@
-/** The inspector's page keeps to its own content security: no style and no script but from files, no text taken for markup. */
+/**
+ * The inspector's page keeps to its own content security: no style and no script but from files, no text
+ * taken for markup.
+ */
 import { posix } from 'node:path';
 import { codeFiles, type Finding, isNode, lineAt, parse, pathsLike, type Tree, walk } from './tree.ts';
 
@@ -37,7 +40,10 @@ function attributesIn(path: string, text: string): readonly Finding[] {
   return findings;
 }
 
-/** `scripts/check-browser-types.mjs` finds all else that browsers lack. It cannot find these, because Node's types declare them. */
+/**
+ * `scripts/check-browser-types.mjs` finds all else that browsers lack. It cannot find these, because Node's
+ * types declare them.
+ */
 export function checkBrowserDisposal(tree: Tree): readonly Finding[] {
   const { include }: { include: string[] } = JSON.parse(tree.get('tsconfig.browser.json') ?? '');
   return codeFiles(tree)

@@ -1,4 +1,7 @@
-/** The project as a map from path to text, so that a check reads the same thing from disk and from a planted defect. */
+/**
+ * The project as a map from path to text, so that a check reads the same thing from disk and from a planted
+ * defect.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseSync } from 'vite';
@@ -53,7 +56,10 @@ export function codeFiles(tree: Tree): readonly (readonly [path: string, text: s
 
 const namedPaths: RegExp[] = [];
 
-/** Tests a path against these patterns, or these beginnings. `checkPathPatterns` reports each one that has outlived its files. */
+/**
+ * Tests a path against these patterns, or these beginnings. `checkPathPatterns` reports each one that has
+ * outlived its files.
+ */
 export function pathsLike(...given: readonly (RegExp | string)[]): { test(path: string): boolean } {
   const patterns = given.map((one) => (typeof one === 'string' ? new RegExp(`^${RegExp.escape(one)}`) : one));
   namedPaths.push(...patterns);
@@ -84,7 +90,10 @@ export function parse(path: string, text: string): SyntaxNode {
   return program;
 }
 
-/** Calls `visit` for `node` and everything below it, parents first. `property` is where the parent holds the node. */
+/**
+ * Calls `visit` for `node` and everything below it, parents first. `property` is where the parent holds the
+ * node.
+ */
 export function walk(
   node: SyntaxNode,
   visit: (node: SyntaxNode, parent: SyntaxNode | null, property: string) => void,
@@ -122,7 +131,9 @@ export function lineAt(text: string, offset: number): number {
 /** By text: several checks read the same files. */
 const parsed = new Map<string, SyntaxNode>();
 
-/** The syntax trees of the project would slow every garbage collection in the later test files of this worker. */
+/**
+ * The syntax trees of the project would slow every garbage collection in the later test files of this worker.
+ */
 export function forgetParsed(): void {
   parsed.clear();
 }

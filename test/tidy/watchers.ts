@@ -1,4 +1,7 @@
-/** `node.watch` and `node.config` are the bare node's: no chain of imports leads from them into deploying. Types count as well. */
+/**
+ * `node.watch` and `node.config` are the bare node's: no chain of imports leads from them into deploying.
+ * Types count as well.
+ */
 import { localImports } from './circles.ts';
 import { codeFiles, type Finding, pathsLike, type Tree } from './tree.ts';
 

@@ -1,6 +1,7 @@
 /**
- * One word for one thing in the sentences that operators read: help, messages, problems, log lines and the manual.
- * JSON fields, codes, events and commands keep their released names, and the specification its technical terms. Comments have a list of their own.
+ * One word for one thing in the sentences that operators read: help, messages, problems, log lines and the
+ * manual. JSON fields, codes, events and commands keep their released names, and the specification its
+ * technical terms. Comments have a list of their own.
  */
 import {
   codeFiles,
@@ -53,7 +54,10 @@ const bannedInCode: typeof banned = [
   [/(?:`|(?:see|run|next:) seedling-ctl )grove (?!--)[a-z]+/g, 'the command without grove'],
 ];
 
-/** Private terms, which a comment cannot use without a glossary. Released names keep some of them, and may be quoted in backticks. */
+/**
+ * Private terms, which a comment cannot use without a glossary. Released names keep some of them, and may be
+ * quoted in backticks.
+ */
 const bannedInComments: typeof banned = [
   [word('untold|told (?:values?|generations?)|counts? as told'), 'sent, announced or delivered'],
   [word('gravity'), 'severity'],
@@ -103,6 +107,23 @@ export function checkWords(tree: Tree): readonly Finding[] {
   return [...inCode, ...inManual, ...onReleases];
 }
 
+const columnsMax = 110;
+
+/**
+ * The formatter wraps code, but no comment. A `biome-ignore` works only on one line. The shell line of
+ * `seedlingd.ts` has no blank after its slashes, and so is left out too.
+ */
+export function checkCommentWidths(tree: Tree): readonly Finding[] {
+  return codeFiles(tree).flatMap(([path, text]) =>
+    [...text.matchAll(/^ *(?:\/\/|\/\*\*?|\*) (?!biome-ignore).*/gm)]
+      .filter(([line]) => [...line].length > columnsMax)
+      .map(
+        ({ index }) =>
+          `${path}:${lineAt(text, index)} is wider than ${columnsMax} columns: wrap this comment`,
+      ),
+  );
+}
+
 /** Reads the comments that have a line of their own, which are nearly all. */
 export function checkCommentWords(tree: Tree): readonly Finding[] {
   return codeFiles(tree)
@@ -132,7 +153,10 @@ function matchesOf(rules: typeof banned, prose: string, place: () => string): re
   );
 }
 
-/** The texts with several words, with `X` for what is filled in. Assertions and plain errors speak to developers, and SQL to the database. */
+/**
+ * The texts with several words, with `X` for what is filled in. Assertions and plain errors speak to
+ * developers, and SQL to the database.
+ */
 function sentencesOf(program: SyntaxNode): readonly { readonly start: number; readonly sentence: string }[] {
   const sentences: { start: number; sentence: string }[] = [];
   let assertionEnd = 0;

@@ -1,4 +1,7 @@
-/** A member of etcd, and a program that speaks to it over loopback. The member of the publishing program leads. Needs a network namespace, because the ports are fixed. */
+/**
+ * A member of etcd, and a program that speaks to it over loopback. The member of the publishing program
+ * leads. Needs a network namespace, because the ports are fixed.
+ */
 import { Etcd3 } from 'etcd3';
 import { afterEveryReplica, createDocument } from '../node-under-test.mjs';
 import { startServer } from './server.mjs';

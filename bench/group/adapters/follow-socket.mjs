@@ -1,7 +1,7 @@
 /**
- * A program that follows through the socket of a real `seedlingd`, with `settings.replicas` connections. The publishing
- * program embeds the leader, as in `grove`. In the system `socket` each program has a daemon of its own, and in
- * `shared-socket` all programs use the daemon of the first.
+ * A program that follows through the socket of a real `seedlingd`, with `settings.replicas` connections. The
+ * publishing program embeds the leader, as in `grove`. In the system `socket` each program has a daemon of
+ * its own, and in `shared-socket` all programs use the daemon of the first.
  */
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';

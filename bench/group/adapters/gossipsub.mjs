@@ -1,8 +1,8 @@
 /**
- * JavaScript libp2p gossipsub as a node under test: TCP, noise, yamux, messages signed and checked, every other
- * setting the library's own. Two limits that would punish it only because all nodes share one address are
- * lifted: the five inbound connections a second for each host, and the score for sharing an address.
- * A late ping ends no connection: on a bad line that would end every long transfer.
+ * JavaScript libp2p gossipsub as a node under test: TCP, noise, yamux, messages signed and checked, every
+ * other setting the library's own. Two limits that would punish it only because all nodes share one address
+ * are lifted: the five inbound connections a second for each host, and the score for sharing an address. A
+ * late ping ends no connection: on a bad line that would end every long transfer.
  */
 import { gossipsub } from '@libp2p/gossipsub';
 import { identify } from '@libp2p/identify';

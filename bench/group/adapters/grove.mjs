@@ -1,7 +1,8 @@
 /**
- * Our node, of today or of the release, as a node under test: the daemon's own bundles and settings of V8, in this process. With
- * `settings.withApps` each member has an app that follows the document, and holds the document when that app has it. With
- * `settings.asPrograms` the node is that of an ordinary program, which calls `node.request` and `node.watch`.
+ * Our node, of today or of the release, as a node under test: the daemon's own bundles and settings of V8, in
+ * this process. With `settings.withApps` each member has an app that follows the document, and holds the
+ * document when that app has it. With `settings.asPrograms` the node is that of an ordinary program, which
+ * calls `node.request` and `node.watch`.
  */
 import { execFileSync } from 'node:child_process';
 import { setFlagsFromString } from 'node:v8';
@@ -20,11 +21,15 @@ async function load(build, { asPrograms }) {
   const daemon = fileOf(build, 'src/daemon/index.js');
   if (asPrograms) return import(daemon);
   (await import(fileOf(build, 'src/support/heap/index.js'))).keepHeapSmall();
-  // Imported after the limits of the heap are set, as in the daemon: loading these modules would enlarge the heap.
+  // Imported after the limits of the heap are set, as in the daemon: loading these modules would enlarge the
+  // heap.
   return { ...(await import(daemon)), firstRunFlags: readFirstRunFlags(build) };
 }
 
-/** The flags that the daemon sets once it has started. Only a `.ts` file exports them, so another process reads it. */
+/**
+ * The flags that the daemon sets once it has started. Only a `.ts` file exports them, so another process
+ * reads it.
+ */
 function readFirstRunFlags(build) {
   const url = fileOf(build, 'src/daemon/program/first-runs.js');
   const script = `const { firstRunFlag, optimiserFlag } = await import(process.argv[1]);
@@ -146,7 +151,10 @@ function bulkParams(bytes) {
   }));
 }
 
-/** The app has no command: fifteen members that start one each would measure how they share this machine's processors. */
+/**
+ * The app has no command: fifteen members that start one each would measure how they share this machine's
+ * processors.
+ */
 async function declareApp(build, node, directory) {
   const { connectOperator, readLocalOperatorKey } = await import(fileOf(build, 'src/node/operator/index.js'));
   const client = await connectOperator({

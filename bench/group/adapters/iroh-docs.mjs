@@ -1,6 +1,6 @@
 /**
- * iroh's docs as a node under test: signed entries in a database on disk, announced by gossip, their content fetched as a
- * blob. A document is held once its content is.
+ * iroh's docs as a node under test: signed entries in a database on disk, announced by gossip, their content
+ * fetched as a blob. A document is held once its content is.
  */
 import { join } from 'node:path';
 import { nowNs } from '../../lib/time.mjs';

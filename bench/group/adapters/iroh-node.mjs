@@ -1,7 +1,7 @@
 /**
- * The common part of the adapters for iroh-gossip and iroh-docs. Discovery is off: every node gets the addresses of
- * all others. The package cannot switch off its relays, so run it only in a network namespace without a route to
- * them.
+ * The common part of the adapters for iroh-gossip and iroh-docs. Discovery is off: every node gets the
+ * addresses of all others. The package cannot switch off its relays, so run it only in a network namespace
+ * without a route to them.
  */
 import { createRequire } from 'node:module';
 import { pickDistinct, seededRandom } from '../../lib/random.mjs';
@@ -19,7 +19,10 @@ export async function createIroh({ settings }, make) {
       const { nodeId, addresses } = await node.net.nodeAddr();
       return { nodeId, addresses: addresses.filter((address) => address.startsWith(settings.address)) };
     },
-    /** Invitations for nodes 1 and up: the addresses of all nodes, and `linksPerNode` earlier nodes as bootstrap peers. */
+    /**
+     * Invitations for nodes 1 and up: the addresses of all nodes, and `linksPerNode` earlier nodes as
+     * bootstrap peers.
+     */
     invitations(infos) {
       const random = seededRandom(settings.seed);
       return infos.map((_, index) => {

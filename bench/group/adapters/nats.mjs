@@ -1,4 +1,7 @@
-/** A program that uses a key-value bucket of NATS. The one server stores in files, and runs beside the publishing program. Needs a network namespace, because the port is fixed. */
+/**
+ * A program that uses a key-value bucket of NATS. The one server stores in files, and runs beside the
+ * publishing program. Needs a network namespace, because the port is fixed.
+ */
 import { Kvm } from '@nats-io/kv';
 import { connect } from '@nats-io/transport-node';
 import { nowNs } from '../../lib/time.mjs';

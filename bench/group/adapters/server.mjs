@@ -2,7 +2,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 
-/** Resolves with `{ pid, log, stop }` once the server has logged `readyLine`. The server never outlives this process. */
+/**
+ * Resolves with `{ pid, log, stop }` once the server has logged `readyLine`. The server never outlives this
+ * process.
+ */
 export function startServer(command, args, readyLine) {
   const server = spawn('setpriv', ['--pdeathsig', 'KILL', command, ...args], {
     stdio: ['ignore', 'ignore', 'pipe'],

@@ -1,4 +1,7 @@
-/** A program that publishes one site's value through a running leader, and waits for it. Arguments: the client's entry, the directory, and the value. */
+/**
+ * A program that publishes one site's value through a running leader, and waits for it. Arguments: the
+ * client's entry, the directory, and the value.
+ */
 const [entry, dataDir, value] = process.argv.slice(2);
 const { connect } = await import(entry);
 const grove = await connect({ dataDir });

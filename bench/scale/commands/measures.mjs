@@ -31,8 +31,8 @@ export async function measureCommands(fleet, repeats, log) {
     note(name, (spentMs + usedMs()) / rounds);
   };
   /**
-   * The median of the leader's time, for work that costs less than the full garbage collection which follows a start or a burst.
-   * `work` gets the result of `prepare`, which is not timed.
+   * The median of the leader's time, for work that costs less than the full garbage collection which follows
+   * a start or a burst. `work` gets the result of `prepare`, which is not timed.
    */
   const sampled = async (name, work, prepare) => {
     const samplesMs = [];
@@ -191,7 +191,10 @@ async function recovery({ leader, member, place, build, timed }) {
   }
 }
 
-/** A new leader may first wait half a minute for members. The witness is seldom asked, because each answer adds to its time. */
+/**
+ * A new leader may first wait half a minute for members. The witness is seldom asked, because each answer
+ * adds to its time.
+ */
 async function untilLeads({ fingerprint }, witness) {
   await until('the new leader leads', async () => {
     await sleep(pollMs);

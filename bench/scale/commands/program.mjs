@@ -1,4 +1,7 @@
-/** A program on a member's directory that follows twenty params. Arguments: the package's entry, the directory, and `watch` or `config`. */
+/**
+ * A program on a member's directory that follows twenty params. Arguments: the package's entry, the
+ * directory, and `watch` or `config`.
+ */
 import * as z from 'zod';
 import { serve } from '../../lib/child.mjs';
 

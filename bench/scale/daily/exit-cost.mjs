@@ -1,4 +1,7 @@
-/** Loaded into a command with `--import`: writes its processor time, written bytes and peak memory to descriptor 3 when it ends. Linux. */
+/**
+ * Loaded into a command with `--import`: writes its processor time, written bytes and peak memory to
+ * descriptor 3 when it ends. Linux.
+ */
 import { readFileSync, writeSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 

@@ -80,7 +80,10 @@ export function measureBackups(root) {
   });
 }
 
-/** After a hand-over the former leader is the hub that has the reports of all sites, and sends them over its slow line. */
+/**
+ * After a hand-over the former leader is the hub that has the reports of all sites, and sends them over its
+ * slow line.
+ */
 export async function measureSlowLine(root, { sites, kbits }) {
   const { enter, close } = await openNamespace();
   execFileSync(enter[0], [...enter.slice(1), 'ip', 'link', 'set', 'lo', 'mtu', '1500']);

@@ -1,4 +1,7 @@
-/** What one change costs, beside the release. Each build runs a fleet of its own, and they take turns, so that a busy machine slows both alike. */
+/**
+ * What one change costs, beside the release. Each build runs a fleet of its own, and they take turns, so that
+ * a busy machine slows both alike.
+ */
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,7 +20,10 @@ const warmUps = 2;
 const reviewedSetMax = 1.1;
 
 const setUnfollowed = (round) => ['set', 'note', `note-${round}`, '--accept=holding'];
-/** nginx follows this value and each site's own name, so beside its trial all sites are checked against both releases. */
+/**
+ * nginx follows this value and each site's own name, so beside its trial all sites are checked against both
+ * releases.
+ */
 const setUpstream = (round) => ['set', 'site-upstream', `127.0.0.1:${9_000 + round}`, '--accept=holding'];
 const previewRollback = ['apps', 'rollback', 'chrony', '--dry-run'];
 

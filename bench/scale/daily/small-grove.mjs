@@ -6,7 +6,10 @@ import { sleep } from '../../lib/time.mjs';
 
 const gapMs = 30;
 
-/** For each build, the mean processor time of each node, in milliseconds. The leader comes first. `standing`: the params of the grove. */
+/**
+ * For each build, the mean processor time of each node, in milliseconds. The leader comes first. `standing`:
+ * the params of the grove.
+ */
 export async function measureSmallGrove(
   root,
   builds,

@@ -9,7 +9,9 @@ import { binaryRemedy } from '../read-input.ts';
 /** A value of full length in UTF-16, with CRLF. */
 const fileBytesMax = 4 * paramValueBytesMax + 2;
 
-/** Paths are relative to the folder of `settingsPath`; for `-`, standard input, that is the working directory. */
+/**
+ * Paths are relative to the folder of `settingsPath`; for `-`, standard input, that is the working directory.
+ */
 export function readSource(io: CtlIo, settingsPath: string, source: ValueSource): Result<string, string> {
   if ('env' in source) {
     const value = io.env[source.env];

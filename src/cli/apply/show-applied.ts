@@ -1,4 +1,7 @@
-/** Prints how a file changes the grove: groups first, then the values in the order of the file, then those that go. */
+/**
+ * Prints how a file changes the grove: groups first, then the values in the order of the file, then those
+ * that go.
+ */
 import { listedValue, type Param } from '../../node/protocol/index.ts';
 import type { PlannedRequest, ShownChange } from '../../settings/index.ts';
 import type { ChangeAnswer } from '../answer-types.ts';

@@ -1,4 +1,7 @@
-/** Lets jobs that apply files at the same time take turns: a job plans again when another came first, and waits for its trial. */
+/**
+ * Lets jobs that apply files at the same time take turns: a job plans again when another came first, and
+ * waits for its trial.
+ */
 import type { TrialAnswer } from '../answer-types.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
@@ -25,7 +28,10 @@ export async function inTurn<Result>(
   }
 }
 
-/** Returns when another attempt may succeed, and throws otherwise. `seenWaiting`: the trials that were found to wait for windows. */
+/**
+ * Returns when another attempt may succeed, and throws otherwise. `seenWaiting`: the trials that were found
+ * to wait for windows.
+ */
 async function awaitTurn(
   context: CommandContext,
   options: () => PublishOptions,
@@ -44,7 +50,8 @@ async function awaitTurn(
   const { trial, end, failure } = await watchTrial(context, id, { timeout: options().timeout });
   if (end === 'windows' && failure !== null) {
     if (seenWaiting.has(id)) throw notPublished(trial, failure);
-    // The members may not have answered when the file was refused. If none has begun, the next try overtakes or joins their trial.
+    // The members may not have answered when the file was refused. If none has begun, the next try overtakes
+    // or joins their trial.
     seenWaiting.add(id);
     return;
   }
@@ -52,15 +59,19 @@ async function awaitTurn(
   if (trial.state !== 'promoted' && (isOfFile || trial.state !== 'aborted')) throw failure ?? refusal;
 }
 
-/** Exit code 6 belongs to the command that began the trial. This command fails instead, because its values are unpublished. */
+/**
+ * Exit code 6 belongs to the command that began the trial. This command fails instead, because its values are
+ * unpublished.
+ */
 function notPublished({ id }: TrialAnswer, waiting: CtlError): CtlError {
   const message = `nothing was published of the file's new values: ${waiting.message}. Run this again after that, when \`seedling-ctl trial\` shows that trial ${id} has ended`;
   return new CtlError(exitCodes.unfollowed, 'not_published', message, { details: { ...waiting.details } });
 }
 
 /**
- * `--promote --wait` also holds for a trial of the file's values that the leader does not promote by itself. The command's waves come
- * first: somebody may have begun the trial without them, or a new leader may have inherited it without its plan.
+ * `--promote --wait` also holds for a trial of the file's values that the leader does not promote by itself.
+ * The command's waves come first: somebody may have begun the trial without them, or a new leader may have
+ * inherited it without its plan.
  */
 export async function promoteWhenPassed(
   context: CommandContext,

@@ -1,7 +1,8 @@
 /**
- * A job that tries a file ends with 4 in the run that brings a value which nobody can confirm, and not again. Otherwise one site that is
- * off for a month would keep every commit red, and a real failure would go unnoticed among them.
- * A value behind a freeze fails every run: its members are there, and nothing publishes it when the freeze ends.
+ * A job that tries a file ends with 4 in the run that brings a value which nobody can confirm, and not again.
+ * Otherwise one site that is off for a month would keep every commit red, and a real failure would go
+ * unnoticed among them. A value behind a freeze fails every run: its members are there, and nothing publishes
+ * it when the freeze ends.
  */
 
 import type { AskedValue } from '../../deploy/operate/contract/publish-results.ts';
@@ -16,7 +17,10 @@ import { askAbsent } from './absent-members.ts';
 
 type Answer = Pick<PublishedAnswer, 'left_out'> & { readonly changes: readonly unknown[] };
 
-/** The values that `--wait` judges if nothing was published: none if the trial leaves out the file's other changes. The values of absent members never count. */
+/**
+ * The values that `--wait` judges if nothing was published: none if the trial leaves out the file's other
+ * changes. The values of absent members never count.
+ */
 export async function awaitedValues(
   context: CommandContext,
   request: PlannedRequest,

@@ -1,6 +1,7 @@
 /**
- * What is wrong with the grove of a params file. A file knows less than the leader: which machines a token has put into a group,
- * and which secrets were set by hand. A finding fails a job for good, so what may be right is only a note.
+ * What is wrong with the grove of a params file. A file knows less than the leader: which machines a token
+ * has put into a group, and which secrets were set by hand. A finding fails a job for good, so what may be
+ * right is only a note.
  */
 
 import {
@@ -61,7 +62,10 @@ export function findingsOfFile(grove: FileGrove, hasAllDefinitions: boolean): Re
   return { findings: [...findings, ...unfollowed.findings], notes: [...notes, ...unfollowed.notes] };
 }
 
-/** A token may have put a member with values of its own into any of its groups, whose apps then get those values. */
+/**
+ * A token may have put a member with values of its own into any of its groups, whose apps then get those
+ * values.
+ */
 function ofOwnValues(grove: FileGrove, checked: CheckedApps): readonly MembersProblem[] {
   const { payload, tokenGroups } = grove;
   const levels = new Set(payload.values?.map(({ on }) => on));

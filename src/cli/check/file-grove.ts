@@ -1,6 +1,7 @@
 /**
- * The grove that a params file describes, for a check without a node. Its members are those that the file names. A stand-in
- * takes the place of those that it cannot name: one for each group that tokens fill, and one for the members of no group.
+ * The grove that a params file describes, for a check without a node. Its members are those that the file
+ * names. A stand-in takes the place of those that it cannot name: one for each group that tokens fill, and
+ * one for the members of no group.
  */
 import { assignedDefinition } from '../../deploy/apps/index.ts';
 import type { AppDefinition } from '../../deploy/apps/rules/index.ts';

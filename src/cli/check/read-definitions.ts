@@ -1,4 +1,7 @@
-/** Reads the definitions for `check` with the reader of `apps sign`. A definition needs no signature here, and none is verified. */
+/**
+ * Reads the definitions for `check` with the reader of `apps sign`. A definition needs no signature here, and
+ * none is verified.
+ */
 
 import { existsSync } from 'node:fs';
 import { dirname, resolve, sep } from 'node:path';
@@ -55,7 +58,10 @@ export class Definitions {
     this.#io = io;
   }
 
-  /** The value for the param of an app. A definition with a mistake gives the empty value, so that the other apps are still checked. */
+  /**
+   * The value for the param of an app. A definition with a mistake gives the empty value, so that the other
+   * apps are still checked.
+   */
   async read(param: string, file: string): Promise<string> {
     const source = sourceOf(this.#io, file);
     try {
@@ -102,7 +108,9 @@ export class Definitions {
     return parsed.definition;
   }
 
-  /** A changed source is a note, as a changed definition is: a pull request is checked before it is signed. */
+  /**
+   * A changed source is a note, as a changed definition is: a pull request is checked before it is signed.
+   */
   async #checkSources(path: string, definition: AppDefinition): Promise<void> {
     if (this.#hashed.has(path)) return;
     this.#hashed.add(path);

@@ -1,4 +1,7 @@
-/** The apps of a params file whose signer is missing from the file's list of signers. Machines that run them go on, and new ones refuse them. */
+/**
+ * The apps of a params file whose signer is missing from the file's list of signers. Machines that run them
+ * go on, and new ones refuse them.
+ */
 import { assignedDefinition, listWrittenBy } from '../../deploy/apps/index.ts';
 import type { Finding } from '../../deploy/apps/rules/index.ts';
 import { appOfParam, appValues, listsKey, type Payload, readSignedApp } from '../../node/protocol/index.ts';

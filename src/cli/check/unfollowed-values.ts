@@ -1,6 +1,7 @@
 /**
- * The values of a params file that none of its apps follows. A local app may follow such a value, so the value is an error only when
- * an app of the file has an unfollowed param of that name. A similar name proves nothing: `https-proxy` is no misspelt `http-proxy`.
+ * The values of a params file that none of its apps follows. A local app may follow such a value, so the
+ * value is an error only when an app of the file has an unfollowed param of that name. A similar name proves
+ * nothing: `https-proxy` is no misspelt `http-proxy`.
  */
 import { followedBy } from '../../deploy/apps/index.ts';
 import type { AppDefinition, Finding } from '../../deploy/apps/rules/index.ts';
@@ -74,7 +75,10 @@ function forgottenFollows(
     }));
 }
 
-/** Whether a member with this value may have an app that follows it. A token may have put any member into any of its groups. */
+/**
+ * Whether a member with this value may have an app that follows it. A token may have put any member into any
+ * of its groups.
+ */
 function reachIn({ payload, tokenGroups }: FileGrove): (value: Value) => boolean {
   const apps = { ...payload, values: (payload.values ?? []).filter(({ kind }) => kind === 'app') };
   const follows = (fp: string, name: string) =>

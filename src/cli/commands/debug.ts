@@ -1,4 +1,6 @@
-/** `debug bundle`: writes one archive for a bug report, with the state of the node and no values of params. */
+/**
+ * `debug bundle`: writes one archive for a bug report, with the state of the node and no values of params.
+ */
 
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';

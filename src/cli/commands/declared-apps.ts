@@ -79,7 +79,10 @@ interface Source {
   readonly definition: AppDefinition;
 }
 
-/** Every file is read and checked before anything is sent; a file that the node refuses keeps no other from being applied. */
+/**
+ * Every file is read and checked before anything is sent; a file that the node refuses keeps no other from
+ * being applied.
+ */
 async function applyApps(
   context: CommandContext,
   given: string,
@@ -240,7 +243,10 @@ async function logs({ request, output }: CommandContext, name: string): Promise<
   showNotes(output, await fleetLogAdvice(request, name, 1));
 }
 
-/** Empty unless other members report the app, which only the leader knows. `ownCount` is 1 if this node has the app too. */
+/**
+ * Empty unless other members report the app, which only the leader knows. `ownCount` is 1 if this node has
+ * the app too.
+ */
 async function fleetLogAdvice(
   request: CommandContext['request'],
   app: string,

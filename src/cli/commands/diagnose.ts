@@ -1,4 +1,7 @@
-/** `diagnose`: the output of an app's command, or what a node knows of itself, from one member or from each of a group. */
+/**
+ * `diagnose`: the output of an app's command, or what a node knows of itself, from one member or from each of
+ * a group.
+ */
 import type { AnswerOf } from '../../daemon/methods/index.ts';
 import { OperatorError } from '../../node/operator/index.ts';
 import { errorExcerpt, failedRunTitle, isError, withoutRepeats } from '../../node/protocol/index.ts';
@@ -82,8 +85,8 @@ async function diagnoseGroup(
 }
 
 /**
- * Shows an excerpt of a member's diagnosis after a failure, without the lines of `told`, which the caller prints.
- * A missing diagnosis is only a note, so that it does not hide that failure.
+ * Shows an excerpt of a member's diagnosis after a failure, without the lines of `told`, which the caller
+ * prints. A missing diagnosis is only a note, so that it does not hide that failure.
  */
 export async function offerDiagnosis(
   context: CommandContext,
@@ -129,7 +132,8 @@ function show({ output, io }: CommandContext, answer: Diagnosed): string | null 
     showNotes(output, [
       'These are the last 16 KiB of the output. Errors displace stack frames and repeated lines.',
     ]);
-  // `line` would break the rows of a log or a table. A pipe gets escaped text too, because it often ends in a terminal.
+  // `line` would break the rows of a log or a table. A pipe gets escaped text too, because it often ends in a
+  // terminal.
   if (!output.json && answer.output !== '')
     io.stdout.write(`${terminalText(answer.output.replace(/\n$/, ''))}\n`);
   if (exit_code === null) return failure;

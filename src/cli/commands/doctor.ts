@@ -1,4 +1,7 @@
-/** `doctor`: checks the node, its disk, clock and network, and prints the operator's next steps. It changes nothing. */
+/**
+ * `doctor`: checks the node, its disk, clock and network, and prints the operator's next steps. It changes
+ * nothing.
+ */
 
 import { askRollout } from '../../deploy/operate/wait/await-change.ts';
 import { isService, OperatorError } from '../../node/operator/index.ts';

@@ -42,7 +42,10 @@ export function showProblems(output: Output, status: GroveStatusAnswer): void {
 
 type Problem = GroveStatusAnswer['problems'][number];
 
-/** The problems with the same code, and the same commands for the same machines. Empty for a problem without a command, because only its message says what to do. */
+/**
+ * The problems with the same code, and the same commands for the same machines. Empty for a problem without a
+ * command, because only its message says what to do.
+ */
 function withSameFix(problem: Problem, problems: readonly Problem[]): readonly Problem[] {
   const commandsOf = ({ actions = [] }: Problem) =>
     actions.map(({ run, on, fingerprint }) => [run, on, fingerprint]).join('\n');

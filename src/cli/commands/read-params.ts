@@ -65,7 +65,10 @@ export function allValues(
   return unlessRefused(request('/grove/values', { name }));
 }
 
-/** Values that show the kind of a param. Those of all levels may be thousands, so the level `on` is asked first. */
+/**
+ * Values that show the kind of a param. Those of all levels may be thousands, so the level `on` is asked
+ * first.
+ */
 export async function someValues(
   request: CommandContext['request'],
   name: string,
@@ -121,7 +124,8 @@ export async function getParam(
   }
   if (shownAsJson(output, shown as Json)) return;
   const { kind, value } = param;
-  // Of a value of one line the line end is no part; a multiline value has to come back byte for byte from a file.
+  // Of a value of one line the line end is no part; a multiline value has to come back byte for byte from a
+  // file.
   const end = value.endsWith('\n') || (kind === 'multiline' && io.stdout.isTTY !== true) ? '' : '\n';
   io.stdout.write(io.stdout.isTTY === true ? `${terminalText(value)}${end}` : `${value}${end}`);
   // Standard output is the value alone, for scripts.
@@ -141,7 +145,8 @@ async function valuesAt(
   // g[impl levels.removal]
   if (status?.state === 'revoked' && !payload.members.some(({ fp }) => fp === own)) {
     const kept = await request('/grove/params');
-    // A version from before the node's admission does not list it either, and is older than the values that it took then.
+    // A version from before the node's admission does not list it either, and is older than the values that
+    // it took then.
     if (kept.every(({ version_seq }) => (version_seq ?? 0) < payload.seq)) return kept;
   }
   const level = on === undefined ? own : levelNamed(payload, on);

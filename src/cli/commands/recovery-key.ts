@@ -1,4 +1,6 @@
-/** The recovery key on the command line: `grove recovery-key create`, and signing with the key in its file. */
+/**
+ * The recovery key on the command line: `grove recovery-key create`, and signing with the key in its file.
+ */
 
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
@@ -91,8 +93,8 @@ async function createRecoveryKey(
   // The key that the node made for a standby or a hand-over.
   const { seed: kept } = await request('/grove/recovery-key/read');
   const seed = kept ?? randomBytes(32).toString('hex');
-  // Writes the key file before the grove names the key. A named key without a file would be useless and can never be
-  // replaced.
+  // Writes the key file before the grove names the key. A named key without a file would be useless and can
+  // never be replaced.
   try {
     createFileDurably(path, Buffer.from(recoveryKeyFileText(seed)), 0o600);
   } catch (cause) {

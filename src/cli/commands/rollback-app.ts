@@ -1,4 +1,7 @@
-/** `apps rollback`: the leader chooses an earlier release of an app and publishes it, and the command waits for the members. */
+/**
+ * `apps rollback`: the leader chooses an earlier release of an app and publishes it, and the command waits
+ * for the members.
+ */
 
 import { InvalidArgumentError, Option } from 'commander';
 import type { AnswerOf } from '../../daemon/methods/index.ts';

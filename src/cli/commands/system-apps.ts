@@ -1,4 +1,7 @@
-/** The part of `apps apply`, `apps remove` and `apps diff` that only root can do for a system app, on the node's machine. */
+/**
+ * The part of `apps apply`, `apps remove` and `apps diff` that only root can do for a system app, on the
+ * node's machine.
+ */
 
 import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
@@ -37,7 +40,10 @@ export async function readDefinition({ io }: CommandContext, file: string): Prom
   return anchorTemplates(text, file === '-' ? resolve() : dirname(resolve(file)));
 }
 
-/** Asks the node first, because one that needs no helper takes the definition as it is. `file` is where the text is from. */
+/**
+ * Asks the node first, because one that needs no helper takes the definition as it is. `file` is where the
+ * text is from.
+ */
 export async function applyDefinition(
   context: CommandContext,
   { file, text }: { readonly file: string; readonly text: string },
@@ -174,7 +180,10 @@ function stepsOf({ on_change, signal, restart }: AppDefinition): string[] {
   ];
 }
 
-/** The node shows no secret, so a line with one always counts as different, and the old lines of such a file are hidden. */
+/**
+ * The node shows no secret, so a line with one always counts as different, and the old lines of such a file
+ * are hidden.
+ */
 async function compareFiles(
   { params, render }: AppDefinition,
   given: AppValues,

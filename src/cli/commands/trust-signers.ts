@@ -1,4 +1,7 @@
-/** `apps trust`, with which root lists the keys whose signed apps this machine runs, and `apps signers`, which shows the lists of all members. */
+/**
+ * `apps trust`, with which root lists the keys whose signed apps this machine runs, and `apps signers`, which
+ * shows the lists of all members.
+ */
 import { listsKey, signersText } from '../../node/protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { usageError } from '../exit.ts';

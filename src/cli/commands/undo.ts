@@ -1,4 +1,7 @@
-/** `undo`: one version taken back. `grove revert`: the params of a version, back in force. `grove undone` and `dismiss`: changes that were lost. */
+/**
+ * `undo`: one version taken back. `grove revert`: the params of a version, back in force. `grove undone` and
+ * `dismiss`: changes that were lost.
+ */
 
 import { InvalidArgumentError } from 'commander';
 import type { AnswerOf } from '../../daemon/methods/index.ts';
@@ -124,7 +127,10 @@ async function revertParams(
   );
 }
 
-/** The operator may have meant another version, and must read that before a long list of changes. Returns what is left to show. */
+/**
+ * The operator may have meant another version, and must read that before a long list of changes. Returns what
+ * is left to show.
+ */
 function showPromotionFirst(output: Output, answer: AnswerOf<'/grove/revert'>): AnswerOf<'/grove/revert'> {
   const { promoted_seq, notes = [] } = answer;
   if (output.json || promoted_seq === undefined) return answer;

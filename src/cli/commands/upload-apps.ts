@@ -1,4 +1,7 @@
-/** `apps upload`: sends the sources of signed definitions to the leader, for a later publish from a machine that lacks them. */
+/**
+ * `apps upload`: sends the sources of signed definitions to the leader, for a later publish from a machine
+ * that lacks them.
+ */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expandHome } from '../../support/files/index.ts';

@@ -1,4 +1,7 @@
-/** What the data directory itself shows, with and without a running node: its disk, and who may read its files. */
+/**
+ * What the data directory itself shows, with and without a running node: its disk, and who may read its
+ * files.
+ */
 import { constants, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { diskOf, isGroupVolume, isLink, orElse, pidFileName } from '../../support/files/index.ts';
@@ -67,7 +70,8 @@ function rightsFindings(directory: string, stats: Stats): readonly Finding[] {
     return file === null ? [] : [{ path, file, isPrivate: privateFiles.includes(name) }];
   });
   for (const { path, file, isPrivate } of files) {
-    // `chmod` and `chown` follow links, so advice to run them would hand the link's destination to the node's user.
+    // `chmod` and `chown` follow links, so advice to run them would hand the link's destination to the node's
+    // user.
     if (isLink(path) && (file.uid !== owner.uid || (isPrivate && (file.mode & 0o077) !== 0))) {
       findings.push(bad('rights', `${path} is a symbolic link`, 'delete it, or put the file itself there'));
       continue;
@@ -88,8 +92,9 @@ function rightsFindings(directory: string, stats: Stats): readonly Finding[] {
 }
 
 /**
- * The entry whose owner runs the node: usually the directory. A container's volume belongs to root, and the node gets in through a
- * group. There the private files tell the user, and advice that favours the directory's owner would lock the node out.
+ * The entry whose owner runs the node: usually the directory. A container's volume belongs to root, and the
+ * node gets in through a group. There the private files tell the user, and advice that favours the
+ * directory's owner would lock the node out.
  */
 function userOfNode(directory: string, stats: Stats): Stats {
   const paths = privateFiles.map((name) => join(directory, name));
@@ -124,8 +129,9 @@ function statOrNull(path: string): Stats | null {
 
 // g[impl healing.daily]
 /**
- * Whether the database and the recovery file beside it are whole. Every page is read, with and without a running node.
- * Empty when all is whole, and for a user who cannot open the database: other findings name that.
+ * Whether the database and the recovery file beside it are whole. Every page is read, with and without a
+ * running node. Empty when all is whole, and for a user who cannot open the database: other findings name
+ * that.
  */
 export async function databaseFindings(directory: string): Promise<readonly Finding[]> {
   if (accessFailure(directory, constants.R_OK | constants.W_OK) !== null) return [];

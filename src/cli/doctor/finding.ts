@@ -5,7 +5,9 @@ import { errorCode } from '../../support/files/index.ts';
 export interface Finding {
   /** What was looked at: one word, stable for programs. */
   readonly check: string;
-  /** `bad`: somebody has to act. `advice`: no fault, but an action is worthwhile, or the state will soon pass. */
+  /**
+   * `bad`: somebody has to act. `advice`: no fault, but an action is worthwhile, or the state will soon pass.
+   */
   readonly state: 'good' | 'advice' | 'bad';
   readonly message: string;
   /** What to do; null without a next step, or when the message contains the next step. */

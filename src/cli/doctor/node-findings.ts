@@ -71,7 +71,9 @@ function networkFindings(status: NodeAnswers['status']): readonly Finding[] {
   return [ports, ...ofAddresses];
 }
 
-/** A node behind NAT that has a link is in order. Without a link, the problem `no-links` names the ways out. */
+/**
+ * A node behind NAT that has a link is in order. Without a link, the problem `no-links` names the ways out.
+ */
 function addressFindings({ addresses, grove }: NodeAnswers['status']): readonly Finding[] {
   if (addresses.length === 0) return [];
   const list = addresses.join(', ');
@@ -114,8 +116,9 @@ function peerFindings(peers: NodeAnswers['peers']): readonly Finding[] {
 }
 
 /**
- * Whether the root helper answers now. The node itself learns that only when an app needs the helper.
- * Empty for a node without a helper, for one that has the problem already, and for a user who may not open the socket.
+ * Whether the root helper answers now. The node itself learns that only when an app needs the helper. Empty
+ * for a node without a helper, for one that has the problem already, and for a user who may not open the
+ * socket.
  */
 export async function helperFindings({ status }: NodeAnswers): Promise<readonly Finding[]> {
   const { helper } = status;

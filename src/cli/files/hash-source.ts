@@ -1,8 +1,8 @@
 /**
  * Makes the manifest of a source on the machine of the command line, with one block in memory at a time.
  *
- * Every member may read a source. So a pull request must not be able to reach the signer's other files: a link inside a source is read
- * as its text, and no name on the way to a source may be a link.
+ * Every member may read a source. So a pull request must not be able to reach the signer's other files: a
+ * link inside a source is read as its text, and no name on the way to a source may be a link.
  */
 import { constants, existsSync, lstatSync, readdirSync, readlinkSync, readSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -39,13 +39,18 @@ export interface HashedSource {
 
 export interface Reading {
   onProgress(doneBytes: number, totalBytes: number): void;
-  /** Gets each reason why the source cannot be signed, with what to change. Reading continues if possible, to find all reasons. */
+  /**
+   * Gets each reason why the source cannot be signed, with what to change. Reading continues if possible, to
+   * find all reasons.
+   */
   onRefusal(reason: string): void;
 }
 
 /** The directories of `UploadCache`. A CI runner often has its home or its caches inside the project. */
 const cachedUploads = `**/seedling/uploads/${'?'.repeat(64)}/`;
-/** Signing and uploading rewrite their own files, so a source that had them could never match its signature. */
+/**
+ * Signing and uploading rewrite their own files, so a source that had them could never match its signature.
+ */
 const toolFiles = ['.git', '**/.grove/*.schema.json', '*.signed', '*.signed.files', cachedUploads];
 const headBytes = 256;
 /** Signals and the connection to a node are served after so many blocks. */

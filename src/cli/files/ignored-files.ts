@@ -1,4 +1,7 @@
-/** Asks git how a source differs from a whole clone: by ignored files beside tracked ones, by untracked ones, and by what is not checked out. */
+/**
+ * Asks git how a source differs from a whole clone: by ignored files beside tracked ones, by untracked ones,
+ * and by what is not checked out.
+ */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
@@ -16,7 +19,10 @@ export function untrackedAtTop(root: string, paths: readonly string[], env: CtlI
   return paths.filter((path) => untracked.has(path));
 }
 
-/** As `ignoredBesideTracked`, for those of the `topDirectories` in which git tracks nothing, whether or not it ignores them. */
+/**
+ * As `ignoredBesideTracked`, for those of the `topDirectories` in which git tracks nothing, whether or not it
+ * ignores them.
+ */
 export function untrackedDirectories(
   root: string,
   names: readonly string[],
@@ -28,7 +34,10 @@ export function untrackedDirectories(
   return names.filter((name) => !tracked.has(name));
 }
 
-/** Of `paths`, which are relative to `root`. None without git or a repository. Throws when git fails otherwise. */
+/**
+ * Of `paths`, which are relative to `root`. None without git or a repository. Throws when git fails
+ * otherwise.
+ */
 export function ignoredBesideTracked(
   root: string,
   paths: readonly string[],
@@ -43,14 +52,20 @@ export function ignoredBesideTracked(
   return git(root, env, ['check-ignore', '-z', '--stdin'], asked.join('')).map((path) => path.slice(2));
 }
 
-/** `absent`, `hollow` and `moved` are submodules: one that is not checked out, has nothing but `.git`, or is at another commit. */
+/**
+ * `absent`, `hollow` and `moved` are submodules: one that is not checked out, has nothing but `.git`, or is
+ * at another commit.
+ */
 export interface CheckoutGap {
   readonly kind: 'absent' | 'hollow' | 'moved' | 'sparse';
   /** A submodule's ends with a slash. `./` is the source itself. */
   readonly path: string;
 }
 
-/** Where the checkout below `root` differs from its commit, also in nested submodules. `file` is the definition. */
+/**
+ * Where the checkout below `root` differs from its commit, also in nested submodules. `file` is the
+ * definition.
+ */
 export function checkoutGaps(root: string, file: string, env: CtlIo['env']): readonly CheckoutGap[] {
   if (readdirSync(root).join() === '.git') return [{ kind: 'hollow', path: './' }];
   const gaps = git(root, env, ['ls-files', '-z', '-t', '--stage']).flatMap(
@@ -65,7 +80,10 @@ export function checkoutGaps(root: string, file: string, env: CtlIo['env']): rea
   return isMoved(root, file, env) ? [{ kind: 'moved', path: './' }, ...gaps] : gaps;
 }
 
-/** Whether `directory` is in a submodule at another commit than the outer HEAD names. The definition's own repository may be ahead. */
+/**
+ * Whether `directory` is in a submodule at another commit than the outer HEAD names. The definition's own
+ * repository may be ahead.
+ */
 function isMoved(directory: string, file: string, env: CtlIo['env']): boolean {
   const ask = (cwd: string, ...words: string[]) => git(cwd, env, ['rev-parse', ...words]).join();
   const [top = '', outer] = ask(directory, '--show-toplevel', '--show-superproject-working-tree').split('\n');

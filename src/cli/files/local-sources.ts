@@ -37,7 +37,10 @@ export interface LocalSource {
 }
 
 export interface SignedSource extends LocalSource {
-  /** The position among the app's sources. It identifies the source across releases, whose paths may contain a version. */
+  /**
+   * The position among the app's sources. It identifies the source across releases, whose paths may contain a
+   * version.
+   */
   readonly index: number;
   readonly pin: ObjectRef;
   readonly form: SourcePin['form'];
@@ -49,11 +52,17 @@ interface Judging {
   readonly acceptsKeys: boolean;
   /** Refuses an absent source that `signed` does not have. */
   readonly needsPins?: true;
-  /** The signed file has no definition beside it, like a pinned release. Other files at a source's path are another release's, so it counts as absent. */
+  /**
+   * The signed file has no definition beside it, like a pinned release. Other files at a source's path are
+   * another release's, so it counts as absent.
+   */
   readonly isSignedOnly?: boolean;
 }
 
-/** Each path once. `file`: the definition's. Throws one `CtlError` with every reason why these sources cannot be signed. */
+/**
+ * Each path once. `file`: the definition's. Throws one `CtlError` with every reason why these sources cannot
+ * be signed.
+ */
 export async function readLocalSources(
   output: Pick<Output, 'progress'>,
   file: string,

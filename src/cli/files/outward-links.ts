@@ -4,7 +4,10 @@ import type { Manifest } from '../../deploy/rules.ts';
 /** As in Linux. */
 const linkHopsMax = 40;
 
-/** Follows the source's own links as a member's kernel will, because `..` after a link begins where that link leads. */
+/**
+ * Follows the source's own links as a member's kernel will, because `..` after a link begins where that link
+ * leads.
+ */
 export function outwardLinks({ files }: Manifest): readonly { path: string; link: string }[] {
   const links = new Map(files.flatMap(({ path, link }) => (link === undefined ? [] : [[path, link]])));
   const leadsOut = (path: string): boolean => {

@@ -8,7 +8,10 @@ import { progressOf, safe, showWarnings } from '../output.ts';
 import type { HashedSource } from './hash-source.ts';
 import type { SignedSource } from './local-sources.ts';
 
-/** Returns the fields that the request of the publish gains. The leader judges whether it can do without the sources that are not here. */
+/**
+ * Returns the fields that the request of the publish gains. The leader judges whether it can do without the
+ * sources that are not here.
+ */
 export async function uploadBeforePublish(
   context: CommandContext,
   sources: readonly SignedSource[],
@@ -29,8 +32,8 @@ export async function uploadBeforePublish(
 }
 
 /**
- * A new leader may have no room for a source that its version names already. A source in force must not block the
- * other changes of a params file.
+ * A new leader may have no room for a source that its version names already. A source in force must not block
+ * the other changes of a params file.
  */
 async function sendForPublish(context: CommandContext, source: SignedSource, here: HashedSource) {
   try {

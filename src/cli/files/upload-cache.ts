@@ -1,8 +1,10 @@
 /**
- * The last upload of each source, in the user's cache directory. Its objects are the bases for the deltas of the next upload.
+ * The last upload of each source, in the user's cache directory. Its objects are the bases for the deltas of
+ * the next upload.
  *
- * A source has one directory, with its manifest, its blocks under their hashes, and a note of their size. Nothing is locked or flushed,
- * because a base is verified when it is read. Whatever goes wrong with the cache costs only bytes, so its errors are not reported.
+ * A source has one directory, with its manifest, its blocks under their hashes, and a note of their size.
+ * Nothing is locked or flushed, because a base is verified when it is read. Whatever goes wrong with the
+ * cache costs only bytes, so its errors are not reported.
  */
 import { chmodSync, existsSync, lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -32,7 +34,10 @@ export class UploadCache {
   readonly #next: Manifest;
   #roomBytes: number;
 
-  /** `name` identifies a source across its releases, and `next` is about to be uploaded. Null without a usable directory. */
+  /**
+   * `name` identifies a source across its releases, and `next` is about to be uploaded. Null without a usable
+   * directory.
+   */
   static open({ XDG_CACHE_HOME, HOME }: Environment, name: string, next: Manifest): UploadCache | null {
     const home = [XDG_CACHE_HOME, HOME && join(HOME, '.cache')].find((path) => path?.startsWith('/'));
     if (home === undefined) return null;
@@ -49,7 +54,8 @@ export class UploadCache {
     const read = bytes && readManifest(bytes);
     this.last =
       bytes && read?.ok ? { pin: { sha256: hashOf(bytes), size: bytes.length }, manifest: read.value } : null;
-    // Removing the blocks of interrupted uploads, and noting the coming ones, keeps the bound also if this upload is interrupted.
+    // Removing the blocks of interrupted uploads, and noting the coming ones, keeps the bound also if this
+    // upload is interrupted.
     const files = this.last?.manifest.files ?? [];
     this.#keepOnly({ ...next, files });
     this.#reserve({ ...next, files: [...files, ...next.files] });
@@ -71,7 +77,10 @@ export class UploadCache {
     return this.#roomBytes > 0 && orElse(() => this.#write(sha256, bytes), null) !== null;
   }
 
-  /** Stores the uploaded source as the base for the next upload. `read` gives the blocks that the leader had already. */
+  /**
+   * Stores the uploaded source as the base for the next upload. `read` gives the blocks that the leader had
+   * already.
+   */
   async finish(read: (block: ObjectRef) => Uint8Array): Promise<void> {
     const cached = orElse(() => {
       this.#write('manifest', encodeManifest(this.#next));
@@ -93,7 +102,9 @@ export class UploadCache {
     return new Set(cached.filter((sha256) => wanted.has(sha256)));
   }
 
-  /** Notes the size of these files, and removes the least recently uploaded other sources that no longer fit. */
+  /**
+   * Notes the size of these files, and removes the least recently uploaded other sources that no longer fit.
+   */
   #reserve(manifest: Manifest): void {
     let bytes = blocksOfSource(manifest).reduce(
       (sum, { size }) => sum + size + fileOverheadBytes,

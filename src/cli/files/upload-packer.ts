@@ -31,7 +31,10 @@ export interface OutgoingObject extends ObjectRef {
 }
 
 export class UploadPacker {
-  /** The hashes of completely sent objects. If the leader still asks for such an object, it lacks a base of the delta. */
+  /**
+   * The hashes of completely sent objects. If the leader still asks for such an object, it lacks a base of
+   * the delta.
+   */
   readonly delivered = new Set<string>();
   readonly #source: HashedSource;
   readonly #cache: UploadCache | null;
@@ -59,8 +62,8 @@ export class UploadPacker {
 
   // g[impl transfer.upload-batches]
   /**
-   * Takes the first object from `due`, or a batch of up to `batchBytes` that begins with it. Undefined when none is due.
-   * The result may use `buffer`, which has room for a block.
+   * Takes the first object from `due`, or a batch of up to `batchBytes` that begins with it. Undefined when
+   * none is due. The result may use `buffer`, which has room for a block.
    */
   prepareNext(
     due: Map<string, LackingObject>,

@@ -1,6 +1,7 @@
 /**
- * Sends the leader what it lacks of one source, in rounds: ask, send, and ask again until nothing is lacking. A lost connection only
- * ends a round. A request must arrive within ten seconds on any line, so requests begin small and grow while they are answered quickly.
+ * Sends the leader what it lacks of one source, in rounds: ask, send, and ask again until nothing is lacking.
+ * A lost connection only ends a round. A request must arrive within ten seconds on any line, so requests
+ * begin small and grow while they are answered quickly.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { LackingObject, PackedForm } from '../../deploy/files/ports/source-uploads.ts';
@@ -17,7 +18,10 @@ const lanes = 4;
 const requestBytesMin = 2_048;
 /** Larger requests outlive the young generation of the heap, and pile up until a full collection. */
 const requestBytesMax = 65_536;
-/** The largest unpacked size of a batch, counted in requests, so that batches shrink with the requests on a slow line. */
+/**
+ * The largest unpacked size of a batch, counted in requests, so that batches shrink with the requests on a
+ * slow line.
+ */
 const batchRequestsMax = 16;
 const quickMs = 1_500;
 const slowMs = 3_000;
@@ -25,7 +29,10 @@ const fruitlessRoundsMax = 8;
 
 type Asking = Pick<CommandContext, 'request' | 'reconnect' | 'io'>;
 
-/** Resolves with the bytes that were sent, counted before packing. `name` identifies the source across its releases. */
+/**
+ * Resolves with the bytes that were sent, counted before packing. `name` identifies the source across its
+ * releases.
+ */
 export async function uploadSource(
   context: Asking,
   source: HashedSource,

@@ -1,11 +1,20 @@
-/** Chooses the node whose events a client reads. With `hosts` that is the leader, because only the leader has the events of trials. */
+/**
+ * Chooses the node whose events a client reads. With `hosts` that is the leader, because only the leader has
+ * the events of trials.
+ */
 import { type ClosableOperatorClient, OperatorError } from '../../node/operator/index.ts';
 import type { Dial } from './dial-target.ts';
 import { type Found, type Host, type LeaderSearch, silenceMs } from './leader-search.ts';
 
-/** A mark is the ending that the client adds to the id of an event, to tell later from which host that id came. */
+/**
+ * A mark is the ending that the client adds to the id of an event, to tell later from which host that id
+ * came.
+ */
 export interface EventSource extends Disposable {
-  /** `mark` names the node of the last event. The source closes the connection when another node should be read. */
+  /**
+   * `mark` names the node of the last event. The source closes the connection when another node should be
+   * read.
+   */
   dial(mark: string): Promise<{ readonly client: ClosableOperatorClient; readonly mark: string }>;
   /** The node has told of a new leader. */
   reconsider(): void;
@@ -36,7 +45,8 @@ export function eventsOfLeader(hosts: readonly Host[], search: LeaderSearch): Ev
   return {
     async dial(mark) {
       const found = await search.find();
-      // While no host leads, wait for the host of the last event: it may only be restarting, and then no event is lost.
+      // While no host leads, wait for the host of the last event: it may only be restarting, and then no
+      // event is lost.
       const host = (!leads(found) && hosts.find((one) => markOf(one) === mark)) || found.host;
       reading = { host, client: await host.dial() };
       return { client: reading.client, mark: markOf(host) };

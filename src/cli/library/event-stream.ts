@@ -1,4 +1,7 @@
-/** `client.events`: a node's events as an asynchronous iterator. A connection has one subscription, so each stream dials its own. */
+/**
+ * `client.events`: a node's events as an asynchronous iterator. A connection has one subscription, so each
+ * stream dials its own.
+ */
 import { Readable } from 'node:stream';
 import type { SubscribedEvent } from '../../daemon/methods/index.ts';
 import { followEvents } from '../../node/operator/index.ts';
@@ -16,11 +19,12 @@ export type EventLine = ((SubscribedEvent & Stamped) | Gap) & {
 };
 
 /**
- * Resolves when the connection is closed, and rejects if the stream does not begin. An error after `begin` is also thrown to the reader
- * of the events.
+ * Resolves when the connection is closed, and rejects if the stream does not begin. An error after `begin` is
+ * also thrown to the reader of the events.
  *
- * Each node has events of its own. So when the source moves to another node, the reader gets a gap. The ids of all nodes begin with
- * the time, and the new node therefore goes on at about the moment where the former one has ended.
+ * Each node has events of its own. So when the source moves to another node, the reader gets a gap. The ids
+ * of all nodes begin with the time, and the new node therefore goes on at about the moment where the former
+ * one has ended.
  */
 export async function streamEvents(
   opened: EventSource,

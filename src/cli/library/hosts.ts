@@ -1,6 +1,7 @@
 /**
- * Chooses the host of each request, for a client that knows several nodes of one grove. It asks who leads before each request about the
- * grove, because a former leader still answers most reads, with a member's view.
+ * Chooses the host of each request, for a client that knows several nodes of one grove. It asks who leads
+ * before each request about the grove, because a former leader still answers most reads, with a member's
+ * view.
  */
 import type { AnswerOf, MethodName } from '../../daemon/methods/index.ts';
 import { pause, unlessAborted } from '../../node/operator/index.ts';
@@ -65,8 +66,8 @@ export function routeOf(target: ClientTarget | ClientHosts): Route {
     const { host, leader } = await unlessAborted(signal, 'unreachable', () => search.find());
     // Only the leader knows the tokens: a member would answer with an empty list.
     let answer = await ask((method === '/grove/token/list' && listed(leader)) || host);
-    // A refusal or a read has changed nothing, so it is safe to repeat on the leader. The leader may change once more
-    // meanwhile. After that the answer stands, because two nodes may name each other as leader.
+    // A refusal or a read has changed nothing, so it is safe to repeat on the leader. The leader may change
+    // once more meanwhile. After that the answer stands, because two nodes may name each other as leader.
     for (let redirects = 0; redirects < 2; redirects += 1) {
       const named = listed(
         answer.ok ? leaderMissedBy(method, answer.value) : answer.reason.details?.leader_fp,
@@ -93,7 +94,10 @@ export function routeOf(target: ClientTarget | ClientHosts): Route {
 }
 
 // i[impl client.hand-over]
-/** Sends a request again for as long as it is refused because the leader is changing. Such a request has published nothing. */
+/**
+ * Sends a request again for as long as it is refused because the leader is changing. Such a request has
+ * published nothing.
+ */
 async function outlastHandOver(send: () => Promise<Answer>, signal?: AbortSignal): Promise<Answer> {
   const deadline = performance.now() + resendMsMax;
   for (let pauseMs = 20; ; pauseMs = Math.min(2 * pauseMs, resendPauseMsMax)) {
@@ -104,7 +108,9 @@ async function outlastHandOver(send: () => Promise<Answer>, signal?: AbortSignal
   }
 }
 
-/** A wait needs the leader's view of a rollout, also when the leader restarts, or has changed a moment ago. */
+/**
+ * A wait needs the leader's view of a rollout, also when the leader restarts, or has changed a moment ago.
+ */
 function leaderMissedBy(method: string, value: unknown): string | undefined {
   const rollout = method === '/grove/rollout' ? (value as AnswerOf<'/grove/rollout'>) : null;
   if (rollout?.is_complete !== false) return undefined;

@@ -1,9 +1,10 @@
 /**
- * The connection that a client's requests share. It opens at the first request and closes when idle, so an idle client misses no
- * restart, takes none of the node's 64 places, and keeps no process alive.
+ * The connection that a client's requests share. It opens at the first request and closes when idle, so an
+ * idle client misses no restart, takes none of the node's 64 places, and keeps no process alive.
  *
- * A request must not be sent into a connection that has died unnoticed, because its caller could never learn whether the node has acted.
- * That happens when the program blocks its event loop or is suspended, so only a connection that was alive a moment ago is used.
+ * A request must not be sent into a connection that has died unnoticed, because its caller could never learn
+ * whether the node has acted. That happens when the program blocks its event loop or is suspended, so only a
+ * connection that was alive a moment ago is used.
  */
 import { type ClosableOperatorClient, OperatorError, unlessAborted } from '../../node/operator/index.ts';
 import type { Dial } from './dial-target.ts';
@@ -13,7 +14,10 @@ type Asked = Parameters<ClosableOperatorClient['request']>;
 interface Line {
   readonly client: Promise<ClosableOperatorClient>;
   requestCount: number;
-  /** When the last answered request was sent, by the wall clock, which goes on while a machine sleeps. Null while the dial lasts. */
+  /**
+   * When the last answered request was sent, by the wall clock, which goes on while a machine sleeps. Null
+   * while the dial lasts.
+   */
   aliveAt: number | null;
   idle?: NodeJS.Timeout;
 }
@@ -21,7 +25,10 @@ interface Line {
 const idleMs = 1_000;
 /** A third of the silence after which a node ends a connection. */
 const aliveMsMax = 10_000;
-/** Further requests wait their turn. A node serves 64 requests at once, and other operators need some of those slots. */
+/**
+ * Further requests wait their turn. A node serves 64 requests at once, and other operators need some of those
+ * slots.
+ */
 const requestsMax = 48;
 
 export class SharedLine {

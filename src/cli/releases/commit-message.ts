@@ -1,4 +1,7 @@
-/** The message of a deploy without `--message`: the git commit that it was made from. A later deploy looks for that commit. */
+/**
+ * The message of a deploy without `--message`: the git commit that it was made from. A later deploy looks for
+ * that commit.
+ */
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { errorText, plainValue, readSignedApp } from '../../node/protocol/index.ts';
@@ -23,7 +26,10 @@ const leadingHash = /^[0-9a-f]{7,64}(?= |$)/;
 const dateLike = /^\d{8,}(?: |$)/;
 const uncommittedMark = ' (with uncommitted changes)';
 
-/** Undefined without git or a repository. Any other failure of git is a note, because a release needs no message. */
+/**
+ * Undefined without git or a repository. Any other failure of git is a note, because a release needs no
+ * message.
+ */
 export function commitMessage({ io, output }: CommandContext, files: ReleaseFiles): string | undefined {
   try {
     const words = ['log', '-1', '-z', '--no-show-signature', '--encoding=UTF-8', '--format=%h %s'];
@@ -47,7 +53,8 @@ export function hasRelease(
     const hasIn = (commit: string) => digestAt(io.env, file, commit) === digest;
     const has = hasIn('HEAD') || hasCommits(dirname(file), io.env, message);
     if (has) return true;
-    // A squash loses the release's commit, and a deploy before the commit names none. Both leave the signed file in the history.
+    // A squash loses the release's commit, and a deploy before the commit names none. Both leave the signed
+    // file in the history.
     const log = ['log', '-z', '-20', '--no-show-signature', '--format=%H', '--ignore-missing', 'HEAD'];
     return git(dirname(file), io.env, [...log, '--', basename(file)]).some(hasIn) || has;
   } catch (error) {
@@ -56,12 +63,18 @@ export function hasRelease(
   }
 }
 
-/** The release in the signed `file` as HEAD has it. Undefined also where git fails, which `hasRelease` then reports. */
+/**
+ * The release in the signed `file` as HEAD has it. Undefined also where git fails, which `hasRelease` then
+ * reports.
+ */
 export function committedDigest({ io }: CommandContext, file: string): string | undefined {
   return orElse(() => digestAt(io.env, file, 'HEAD'), undefined);
 }
 
-/** Whether a whole clone would tell that HEAD has a release, by the committed signed `file` or by the commit in the release's message. */
+/**
+ * Whether a whole clone would tell that HEAD has a release, by the committed signed `file` or by the commit
+ * in the release's message.
+ */
 export function isShownByGit(context: CommandContext, file: string, message = ''): boolean {
   if (committedDigest(context, file) !== undefined) return true;
   if (commitIn(message) === undefined || dateLike.test(message)) return false;
@@ -73,7 +86,10 @@ function commitIn(message: string): string | undefined {
   return message.endsWith(uncommittedMark) ? undefined : leadingHash.exec(message)?.[0];
 }
 
-/** A deploy to staging has overwritten the file on the disk. Unlike `show`, this does not fail for a file that the commit lacks. */
+/**
+ * A deploy to staging has overwritten the file on the disk. Unlike `show`, this does not fail for a file that
+ * the commit lacks.
+ */
 function digestAt(env: CtlIo['env'], file: string, commit: string): string | undefined {
   const [answer = ''] = git(dirname(file), env, ['cat-file', '--batch'], `${commit}:./${basename(file)}\n`);
   const signed = readSignedApp(plainValue('app', answer.slice(answer.indexOf('\n') + 1, -1)));
@@ -88,7 +104,10 @@ export function isAheadOfHead({ io }: CommandContext, file: string, message = ''
   return commit !== '' && ask('merge-base', 'HEAD', commit) === ask('rev-parse', 'HEAD');
 }
 
-/** Whether HEAD has the commit that a release's message names and all before it, each itself or as an equal patch, or else their files. */
+/**
+ * Whether HEAD has the commit that a release's message names and all before it, each itself or as an equal
+ * patch, or else their files.
+ */
 function hasCommits(directory: string, env: CtlIo['env'], message: string): boolean | undefined {
   const hash = commitIn(message);
   if (hash === undefined) return undefined;
@@ -97,9 +116,11 @@ function hasCommits(directory: string, env: CtlIo['env'], message: string): bool
   if (ask('rev-parse', '--is-shallow-repository') !== 'false')
     return (commit !== '' && ask('merge-base', 'HEAD', commit) === commit) || undefined;
   if (commit === '') return dateLike.test(hash) ? undefined : false;
-  // `cherry` lists the commits that HEAD lacks, with `-` if it has an equal patch. A merge has no patch, so its commits decide.
+  // `cherry` lists the commits that HEAD lacks, with `-` if it has an equal patch. A merge has no patch, so
+  // its commits decide.
   if (ask('cherry', 'HEAD', commit).includes('+')) {
-    // A squash or a settled conflict leaves no equal patch, so the files decide that the release changed since the histories parted.
+    // A squash or a settled conflict leaves no equal patch, so the files decide that the release changed
+    // since the histories parted.
     const base = ask('merge-base', 'HEAD', commit);
     if (base === '') return false;
     const changedFrom = (from: string) =>
@@ -110,7 +131,8 @@ function hasCommits(directory: string, env: CtlIo['env'], message: string): bool
     const changed = changedFrom(base);
     if (changed.length > 0) return !changed.some((path) => differing.has(path));
   }
-  // All empty commits have equal patches, so they are compared by what a rebase keeps. Other commits have more lines in this log.
+  // All empty commits have equal patches, so they are compared by what a rebase keeps. Other commits have
+  // more lines in this log.
   const log = ['log', '--no-merges', '--no-show-signature', '--raw', '--format=%x00%ae %at %s'];
   const emptyIn = (range: string) => git(directory, env, [...log, range]).filter((one) => /^.*\n$/.test(one));
   const lacked = emptyIn(`HEAD..${commit}`);
@@ -129,7 +151,8 @@ function hasUncommitted({ path, templates, sources }: ReleaseFiles, env: CtlIo['
     return here.manifest.files.map((file) => join(root, file.path));
   });
   const used = new Set([...[path, ...templates].map((file) => realpathSync(file)), ...carried]);
-  // Git names only the directory of a submodule or of untracked files. The loop also visits the entries that it adds.
+  // Git names only the directory of a submodule or of untracked files. The loop also visits the entries that
+  // it adds.
   for (const file of used) used.add(dirname(file));
   return status.some((entry) => {
     const changed = resolve(directory, top.trim(), entry.slice('XY '.length));

@@ -3,7 +3,10 @@
 import type { CommandContext } from '../context.ts';
 import { hasRelease, isAheadOfHead, isShownByGit } from './commit-message.ts';
 
-/** `absent`: git says so. `newer` and `unshown`: git cannot tell, as in a shallow clone, and the facts of `Checkout` decide. */
+/**
+ * `absent`: git says so. `newer` and `unshown`: git cannot tell, as in a shallow clone, and the facts of
+ * `Checkout` decide.
+ */
 export type Lack = 'absent' | 'newer' | 'unshown';
 
 export interface Checkout {
@@ -13,7 +16,10 @@ export interface Checkout {
   readonly isBehind: boolean;
   /** Somebody else published the release, so it counts as lacked until git shows it. */
   readonly needsProof?: boolean;
-  /** The same job published the release, whose commit may be gone for good after a force push or with its branch. */
+  /**
+   * The same job published the release, whose commit may be gone for good after a force push or with its
+   * branch.
+   */
   readonly isOwnJobs?: boolean;
 }
 
@@ -28,7 +34,8 @@ export function lackOf(
   if (file === undefined || answers.includes(true)) return null;
   const isAbsent = answers.includes(false);
   if (!isAbsent && !isBehind && !(needsProof && isShownByGit(context, file, release.message))) return null;
-  // A job may replace its own release, unless that release is ahead of HEAD: a slow, older run must not undo a newer run.
+  // A job may replace its own release, unless that release is ahead of HEAD: a slow, older run must not undo
+  // a newer run.
   if (isOwnJobs && !isAheadOfHead(context, file, release.message)) return null;
   if (isAbsent) return 'absent';
   return isBehind ? 'newer' : 'unshown';

@@ -1,4 +1,7 @@
-/** The place of a deploy as the leader sees it. It is read from short lists, because `/grove/payload` can have megabytes. */
+/**
+ * The place of a deploy as the leader sees it. It is read from short lists, because `/grove/payload` can have
+ * megabytes.
+ */
 import { type Assignments, Names } from '../../node/operator/index.ts';
 import { readSignedApp, type SignedApp, valuesOf } from '../../node/protocol/index.ts';
 import type { ValueAnswer } from '../answer-types.ts';

@@ -1,4 +1,7 @@
-/** The last lines of a failed deploy, rollback or trial: what failed where, the program's own error, and the next step. */
+/**
+ * The last lines of a failed deploy, rollback or trial: what failed where, the program's own error, and the
+ * next step.
+ */
 
 import type { SharedFailure } from '../../deploy/operate/contract/rollout-results.ts';
 import { OperatorError } from '../../node/operator/index.ts';
@@ -47,8 +50,8 @@ export async function explainFailures(
   const isAllSaid = meaningOf(failure).isRefusal;
   const told = isAllSaid ? '' : await toldOutput(context, failure, member.fingerprint, trial);
   const mayAsk = !isAllSaid && (app !== undefined || failure.actions?.[0]?.command === 'diagnose');
-  // A diagnosis must not end up in the log of a job, which more people can read.
-  // With `diagnose: true` the report has this change's journal, and a diagnosis would add the errors of earlier releases.
+  // A diagnosis must not end up in the log of a job, which more people can read. With `diagnose: true` the
+  // report has this change's journal, and a diagnosis would add the errors of earlier releases.
   if (isTerminal && mayAsk && (told === '' || failure.has_diagnose_command))
     await offerDiagnosis(context, failure.app, member, `${failure.cause}\n${told}`);
   if (failure.app === app && rollout !== undefined && hasFailed && !error.details?.overtaken)
@@ -56,7 +59,10 @@ export async function explainFailures(
   showFailure(shown, failure, told);
 }
 
-/** For a wait that has printed its failures already. Returns the error of one of those members, which it leaves out if that is `shownError`. */
+/**
+ * For a wait that has printed its failures already. Returns the error of one of those members, which it
+ * leaves out if that is `shownError`.
+ */
 export async function noteProgramError(
   context: CommandContext,
   answer: RolloutAnswer,
@@ -73,7 +79,10 @@ export async function noteProgramError(
   return told;
 }
 
-/** What the program printed on the first member of each failure. That output may be the only hint at how to mend the failure. */
+/**
+ * What the program printed on the first member of each failure. That output may be the only hint at how to
+ * mend the failure.
+ */
 export async function programErrors(context: CommandContext, { brief, is_complete }: RolloutAnswer) {
   const errors = new Map<SharedFailure, string>();
   // Only the leader can read the outputs.

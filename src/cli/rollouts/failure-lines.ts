@@ -17,7 +17,10 @@ export function showFailure(output: Output, failure: SharedFailure, printed = ''
   if (way_back === undefined && cause_seq !== undefined) field('or', `seedling-ctl undo ${cause_seq}`);
 }
 
-/** Each different output once. Of a command that printed nothing, the output is Grove's own reason, which the failures have told. */
+/**
+ * Each different output once. Of a command that printed nothing, the output is Grove's own reason, which the
+ * failures have told.
+ */
 export function furtherOutputs<Printed extends { readonly output?: string }>(
   all: readonly Printed[],
   told: readonly SharedFailure[],

@@ -1,4 +1,7 @@
-/** Refuses a command that cannot run as it was typed. No message quotes a word, because any word may be a secret. */
+/**
+ * Refuses a command that cannot run as it was typed. No message quotes a word, because any word may be a
+ * secret.
+ */
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 import {
@@ -24,7 +27,10 @@ export function checkWords(command: readonly string[]): void {
     );
 }
 
-/** Node reads a byte that is not UTF-8 as U+FFFD. Only the raw arguments show whether the user has typed that character. */
+/**
+ * Node reads a byte that is not UTF-8 as U+FFFD. Only the raw arguments show whether the user has typed that
+ * character.
+ */
 function wasReplaced(word: string): boolean {
   if (!word.includes('\uFFFD')) return false;
   return !orElse(() => isUtf8(readFileSync('/proc/self/cmdline')), false);

@@ -1,4 +1,7 @@
-/** Prints the results of `run --json` piece by piece, because JSON may take six characters for one byte of output. */
+/**
+ * Prints the results of `run --json` piece by piece, because JSON may take six characters for one byte of
+ * output.
+ */
 import { isUtf8 } from 'node:buffer';
 import { StringDecoder } from 'node:string_decoder';
 import type { CtlIo } from '../context.ts';

@@ -1,4 +1,7 @@
-/** The requests of `run`, which outlast a lost message, a member that is off for a while, and a lost connection to the leader. */
+/**
+ * The requests of `run`, which outlast a lost message, a member that is off for a while, and a lost
+ * connection to the leader.
+ */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OperatorError } from '../../node/operator/index.ts';
@@ -45,7 +48,8 @@ export function openLeaderLine({ request, reconnect, io: { signal } }: CommandCo
         const isFinal = !isPassing(error) || (causeOf(error) === 'off' && patience.signal === undefined);
         if (isFinal || performance.now() > endMs) throw error;
         await sleep(pauseMs, null, { signal: patience.signal });
-        // Of the requests that a connection has failed, the first one replaces it. If that fails, the next attempt says why.
+        // Of the requests that a connection has failed, the first one replaces it. If that fails, the next
+        // attempt says why.
         if (error instanceof OperatorError && connection === connections) {
           connections += 1;
           connecting = reconnect().catch(() => {});

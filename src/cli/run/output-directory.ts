@@ -1,7 +1,8 @@
 /**
- * `--output-dir`: a file for each member. What must always hold: a file under a member's name is whole, and is never replaced. So the
- * output grows in a hidden directory, and gets its name at the end. That directory is named after its process, so that the next run can
- * tell what a killed run has left from the work of a running one.
+ * `--output-dir`: a file for each member. What must always hold: a file under a member's name is whole, and
+ * is never replaced. So the output grows in a hidden directory, and gets its name at the end. That directory
+ * is named after its process, so that the next run can tell what a killed run has left from the work of a
+ * running one.
  */
 import { hash, randomUUID } from 'node:crypto';
 import {
@@ -38,7 +39,10 @@ export type OpenOutputFile = (label: string) => OutputFile;
 
 /** The machine and the process are absent from the names of earlier releases. */
 const hiddenPattern = /^\.unfinished-(?:([0-9a-f]{12})\.([1-9]\d{0,8})\.)?[0-9a-f-]{36}$/;
-/** Longer than any `--timeout`. A run whose process cannot be seen from here counts as dead when it has written nothing for this long. */
+/**
+ * Longer than any `--timeout`. A run whose process cannot be seen from here counts as dead when it has
+ * written nothing for this long.
+ */
 const abandonedMs = 8 * 24 * 60 * 60_000;
 
 /** `note` is told of the unfinished output of other runs. */

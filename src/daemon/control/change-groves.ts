@@ -39,7 +39,10 @@ export function joinGrove(
 }
 
 // g[impl membership.back-named]
-/** The founder of the new grove may have missed a removal that this node holds, and this node forgets it with the old grove. */
+/**
+ * The founder of the new grove may have missed a removal that this node holds, and this node forgets it with
+ * the old grove.
+ */
 async function changeGroves(parts: ControlSources, request: JoinRequest): Promise<SettledRequest> {
   const removed = new Set(parts.store.formerMembers().map(({ fingerprint }) => fingerprint));
   const joined = await new Promise<SettledRequest>((resolve) => joinInstead(parts.system, request, resolve));
@@ -79,7 +82,10 @@ function noteMembersBack(parts: ControlSources, back: Joined['members_back'] = [
 }
 
 // i[impl grove.take-over-guard]
-/** Only a link counts, because reports outlive a dead leader for a while. A node that may not take over gets that refusal instead. */
+/**
+ * Only a link counts, because reports outlive a dead leader for a while. A node that may not take over gets
+ * that refusal instead.
+ */
 export async function guardTakeOver(
   parts: ControlSources,
   { recovery }: Extract<Change, { kind: 'take-over' }>,
@@ -114,7 +120,10 @@ async function heardLeader(parts: ControlSources, memberStates: ServedNode['memb
   return linked.size > 0 && state !== undefined && answering.includes(state) ? leader : null;
 }
 
-/** A link over QUIC outlives a killed peer by half a minute. The peer's address on it takes a second handshake, also through a NAT. */
+/**
+ * A link over QUIC outlives a killed peer by half a minute. The peer's address on it takes a second
+ * handshake, also through a NAT.
+ */
 function isAlive(
   { dial, carrierOf }: ControlSources,
   { linkId, address, fingerprint }: LinkRecord,

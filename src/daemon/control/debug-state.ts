@@ -1,5 +1,6 @@
 /**
- * The internal state of a node for a bug report: versions, configuration, actors and counters, without any secret.
+ * The internal state of a node for a bug report: versions, configuration, actors and counters, without any
+ * secret.
  */
 import { release } from 'node:os';
 import type { GroveSystem } from '../../../actors/index.ts';

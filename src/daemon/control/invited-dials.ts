@@ -1,4 +1,7 @@
-/** Makes the leader dial a member that `grove invite --at` named, often enough to meet it while its `grove join` runs. */
+/**
+ * Makes the leader dial a member that `grove invite --at` named, often enough to meet it while its
+ * `grove join` runs.
+ */
 import { nanoid } from 'nanoid';
 import { type GroveSystem, noticesOf, relayStateOf } from '../../../actors/index.ts';
 import type { Clock } from '../../node/ports/index.ts';
@@ -24,7 +27,10 @@ export class InvitedDials {
     this.#clock = clock;
   }
 
-  /** Follows the first dial, which the operator's request has started. Replaces an earlier address of the member. */
+  /**
+   * Follows the first dial, which the operator's request has started. Replaces an earlier address of the
+   * member.
+   */
   repeat(target: Target, actor: RequestActor, dialsLeft = dialsMax): void {
     const { fingerprint } = target;
     const system = this.#system;

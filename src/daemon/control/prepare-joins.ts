@@ -1,4 +1,7 @@
-/** The steps before an operator's join: the node listens where it can reach the grove, and exchanges a token for an invite. */
+/**
+ * The steps before an operator's join: the node listens where it can reach the grove, and exchanges a token
+ * for an invite.
+ */
 
 import { type Execute, type GroveCommand, refuse, type ServedNode } from '../../node/operator/index.ts';
 import { errorText, type Invite } from '../../node/protocol/index.ts';

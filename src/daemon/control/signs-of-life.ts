@@ -26,7 +26,10 @@ export async function stillAway(parts: NodeView, asked: () => readonly RoutedMem
 }
 
 // g[impl terms.cut-off]
-/** Whether the leader seems to be followed, but no linked member answers. The publisher guards the other cases. */
+/**
+ * Whether the leader seems to be followed, but no linked member answers. The publisher guards the other
+ * cases.
+ */
 export async function hasOnlyDeadLinks(parts: NodeView): Promise<boolean> {
   const seemsFollowed = () => {
     const notices = noticesOf(parts.system.supervisor.system);
@@ -40,8 +43,9 @@ export async function hasOnlyDeadLinks(parts: NodeView): Promise<boolean> {
 
 // g[impl terms.sign-of-life]
 /**
- * The link of a machine that has lost its power stays open until its time-out, so only an answer counts. Adds those who answer to
- * `answered` until `isDone`. It asks repeatedly, because a route may change, and a member may be about to learn who leads.
+ * The link of a machine that has lost its power stays open until its time-out, so only an answer counts. Adds
+ * those who answer to `answered` until `isDone`. It asks repeatedly, because a route may change, and a member
+ * may be about to learn who leads.
  */
 function askForLife(
   parts: NodeView,

@@ -62,7 +62,10 @@ async function listenByDefault(
 }
 
 // t[impl carrier.told]
-/** On a machine without QUIC nothing is wrong: one line says what is used. A port that another program has is a problem. */
+/**
+ * On a machine without QUIC nothing is wrong: one line says what is used. A port that another program has is
+ * a problem.
+ */
 function reportMissing({ missing }: Endpoint, log: NodeLog): void {
   for (const { kind, detail } of missing) {
     if (kind === 'unavailable') log.info({ detail }, 'no QUIC on this machine: links use TLS over TCP');

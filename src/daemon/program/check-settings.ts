@@ -1,6 +1,6 @@
 /**
- * `seedlingd --check`: finds the mistakes in well-formed options that would end a start. It runs beside the node whose next options it
- * tests, so it takes none of their ports and does not open the database.
+ * `seedlingd --check`: finds the mistakes in well-formed options that would end a start. It runs beside the
+ * node whose next options it tests, so it takes none of their ports and does not open the database.
  */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -39,7 +39,10 @@ function listenerAt(setting: string, text = ''): readonly Listener[] {
   return address === null ? [] : [{ setting, address }];
 }
 
-/** The system is asked by binding a free port: the list of interfaces lacks addresses that can be bound, such as 127.0.0.2. */
+/**
+ * The system is asked by binding a free port: the list of interfaces lacks addresses that can be bound, such
+ * as 127.0.0.2.
+ */
 async function isOwn({ family, ip }: Address): Promise<boolean> {
   await using socket = createSocket(family === 4 ? 'udp4' : 'udp6');
   try {

@@ -1,6 +1,6 @@
 /**
- * Reads the daemon's options from the command line, the environment (`SEEDLING_…`), a config file in YAML or JSON,
- * and defaults, in this order. Each source is checked before any is used.
+ * Reads the daemon's options from the command line, the environment (`SEEDLING_…`), a config file in YAML or
+ * JSON, and defaults, in this order. Each source is checked before any is used.
  */
 
 import { existsSync } from 'node:fs';
@@ -198,7 +198,10 @@ function readFile(
   throw new ConfigurationError(describeProblems([withoutSecretLine(problem, text, rule)], path));
 }
 
-/** A problem may quote any piece of its line. Of a line that may have a password or a secret URL, it says only the `rule` that was broken. */
+/**
+ * A problem may quote any piece of its line. Of a line that may have a password or a secret URL, it says only
+ * the `rule` that was broken.
+ */
 function withoutSecretLine(
   problem: FileProblem,
   text: string,
@@ -209,7 +212,10 @@ function withoutSecretLine(
   return { ...problem, field: /^\w+$/.test(problem.field) ? problem.field : 'this line', problem: rule };
 }
 
-/** Accepts both usual file endings. Two config files are refused, since either could be the operator's current one. */
+/**
+ * Accepts both usual file endings. Two config files are refused, since either could be the operator's current
+ * one.
+ */
 function defaultFile(dataDir: string): string | null {
   const [first = null, second] = [configFileName, configFileName.replace('.yaml', '.yml')]
     .map((name) => join(dataDir, name))
@@ -257,7 +263,10 @@ function nonEmpty(value: string | undefined): string | undefined {
   return value?.replace(/\r$/, '') || undefined;
 }
 
-/** The options of the page and of the server for metrics, where switched on. `home` reads `~` in a path. A mistake is returned as words for the operator. */
+/**
+ * The options of the page and of the server for metrics, where switched on. `home` reads `~` in a path. A
+ * mistake is returned as words for the operator.
+ */
 function inspectorOf(
   settings: GivenSettings,
   home: (path: string) => string,

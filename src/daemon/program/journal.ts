@@ -2,10 +2,16 @@
 import { fstatSync } from 'node:fs';
 import { printable } from '../../node/protocol/index.ts';
 
-/** Below the journal's 48 KiB, also with three bytes a character: it would split a longer line, and the rest would lose its priority. */
+/**
+ * Below the journal's 48 KiB, also with three bytes a character: it would split a longer line, and the rest
+ * would lose its priority.
+ */
 const lineCharactersMax = 12_000;
 
-/** Whether the descriptor is the journal's. Children of a service inherit the variable even when their output goes elsewhere. */
+/**
+ * Whether the descriptor is the journal's. Children of a service inherit the variable even when their output
+ * goes elsewhere.
+ */
 export function isJournal(descriptor: number, journalStream: string | undefined): boolean {
   if (journalStream === undefined) return false;
   const { dev, ino } = fstatSync(descriptor, { bigint: true });

@@ -1,7 +1,7 @@
 /**
- * Writes the log to standard error, line by line, without ever waiting for it. Lines wait in a bounded buffer while a reader is
- * slow. What finds no room there, and what a full disk or a closed terminal does not take, is dropped and counted. The count is
- * written as soon as lines can be written again.
+ * Writes the log to standard error, line by line, without ever waiting for it. Lines wait in a bounded buffer
+ * while a reader is slow. What finds no room there, and what a full disk or a closed terminal does not take,
+ * is dropped and counted. The count is written as soon as lines can be written again.
  */
 import { constants, openSync, writeSync } from 'node:fs';
 import { Writable } from 'node:stream';

@@ -1,4 +1,7 @@
-/** Reads the configuration of a running node again: applies what can change, and names what only a restart changes. */
+/**
+ * Reads the configuration of a running node again: applies what can change, and names what only a restart
+ * changes.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { type MethodOutcome, refuse } from '../../node/operator/index.ts';
@@ -22,7 +25,10 @@ type Settings = { readonly [setting: string]: Json };
 
 export class ConfigurationReload {
   readonly #options: ReloadOptions;
-  /** The options in force. An option that needs a restart keeps its old value here, and the next reload names it again. */
+  /**
+   * The options in force. An option that needs a restart keeps its old value here, and the next reload names
+   * it again.
+   */
   #inForce: Settings;
   #isUnderWay = false;
 

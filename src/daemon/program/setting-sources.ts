@@ -1,4 +1,7 @@
-/** How the command line, the environment and the config file spell the rows of the table of options. Schemas judge the results. */
+/**
+ * How the command line, the environment and the config file spell the rows of the table of options. Schemas
+ * judge the results.
+ */
 import { Option } from 'commander';
 import { type SettingRow, truth } from '../settings-table.ts';
 
@@ -11,7 +14,10 @@ export function optionOf(row: SettingRow): Option {
   return form === 'number' ? option.argParser((text) => fromText(row, text)) : option;
 }
 
-/** `options` are commander's. Commander reports an absent `--no-…` option as true, so that value counts as not set. */
+/**
+ * `options` are commander's. Commander reports an absent `--no-…` option as true, so that value counts as not
+ * set.
+ */
 export function fromOptions(row: SettingRow, options: object): unknown {
   const option = optionOf(row);
   const value: unknown = Reflect.get(options, option.attributeName());

@@ -1,4 +1,6 @@
-/** Handles the signals that stop the daemon. It imports nothing, so that it loads before all other modules. */
+/**
+ * Handles the signals that stop the daemon. It imports nothing, so that it loads before all other modules.
+ */
 
 export type StopSignals = ReturnType<typeof hearStops>;
 
@@ -9,7 +11,8 @@ export function hearStops() {
   const ignoresHangup = process.env.SEEDLING_HANGUP === 'ignored';
   // Programs that the node starts find out for themselves.
   delete process.env.SEEDLING_HANGUP;
-  // SIGHUP: the terminal it was started on is gone. A listener that does nothing is how Node ignores a signal.
+  // SIGHUP: the terminal it was started on is gone. A listener that does nothing is how Node ignores a
+  // signal.
   process.on('SIGHUP', () => {
     if (!ignoresHangup) stop();
   });

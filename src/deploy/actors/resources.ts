@@ -1,4 +1,7 @@
-/** The caches and tables that deploying adds to those of the node. Each actor names the few that it uses with `Needs`. */
+/**
+ * The caches and tables that deploying adds to those of the node. Each actor names the few that it uses with
+ * `Needs`.
+ */
 
 import type { CallbackActorLogic, EventObject, NonReducibleUnknown } from 'xstate';
 import type { BareResources, NodeResources } from '../../../actors/node-resources.ts';
@@ -26,7 +29,10 @@ export type Needs<
   Port extends keyof DeployPorts,
 > = Pick<DeployResources, Resource> & { readonly ports: Pick<DeployPorts, Port> };
 
-/** All nodes of a process share the machines, so an actor finds these resources through the extension of its node. */
+/**
+ * All nodes of a process share the machines, so an actor finds these resources through the extension of its
+ * node.
+ */
 export const resourcesOfExtensions = new WeakMap<NodeResources['extension'], DeployResources>();
 
 /** Adapts `make` to the functions of `actors/per-node.ts`. */

@@ -1,8 +1,9 @@
 /**
- * Calls and their answers as lines of JSON on one stream, which keeps their order: between the node and the helper, and
- * between a process of root and its worker for another user.
+ * Calls and their answers as lines of JSON on one stream, which keeps their order: between the node and the
+ * helper, and between a process of root and its worker for another user.
  *
- * A task may ask its caller for the objects of sources, one at a time. Their bytes follow a line that gives their size.
+ * A task may ask its caller for the objects of sources, one at a time. Their bytes follow a line that gives
+ * their size.
  */
 import type { Duplex } from 'node:stream';
 import * as z from 'zod';
@@ -12,7 +13,10 @@ import { manifestBytesMax } from '../files/rules/manifest.ts';
 import type { ReadObject, RunningTask } from '../ports.ts';
 import { type Answer, type Hear, refuseCall } from './calls.ts';
 
-/** Bounds a single line, and the sum of a stream's open calls. A change has each value three times: as present, old and new. */
+/**
+ * Bounds a single line, and the sum of a stream's open calls. A change has each value three times: as
+ * present, old and new.
+ */
 export const callBytesMax = 4 * appValuesBytesMax;
 /** After a crash every app of a node may have a call. */
 const callsMax = 2_048;
@@ -123,7 +127,10 @@ export interface Caller {
 
 interface Connection {
   readonly stream: Duplex;
-  /** Null: cancelled. It stays until the other side agrees, so that no later call overtakes it on a new stream. */
+  /**
+   * Null: cancelled. It stays until the other side agrees, so that no later call overtakes it on a new
+   * stream.
+   */
   readonly tasks: Map<number, Hear | null>;
   readonly readers: Map<number, ReadObject>;
 }
@@ -271,7 +278,10 @@ export function parseNodeLine(line: Buffer): unknown {
   return read.value;
 }
 
-/** For lines that the helper or its worker wrote. They hold whole definitions and output of commands, which have other limits. */
+/**
+ * For lines that the helper or its worker wrote. They hold whole definitions and output of commands, which
+ * have other limits.
+ */
 function parseOwnLine(line: Buffer): unknown {
   try {
     return JSON.parse(line.toString());

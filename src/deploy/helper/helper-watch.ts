@@ -1,9 +1,9 @@
 /**
  * Finds out whether the helper answers.
  *
- * systemd holds the socket, so a call to a helper that crashes at each start neither fails nor ends, and looks like a slow command. The
- * watch therefore pings: with the first call, while calls are open, and for as long as the helper is in doubt. An idle node sends
- * nothing, so that its helper can end.
+ * systemd holds the socket, so a call to a helper that crashes at each start neither fails nor ends, and
+ * looks like a slow command. The watch therefore pings: with the first call, while calls are open, and for as
+ * long as the helper is in doubt. An idle node sends nothing, so that its helper can end.
  */
 import type { Clock, HelperState } from '../../node/ports/index.ts';
 

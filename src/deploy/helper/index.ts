@@ -1,4 +1,7 @@
-/** Verifies system apps and signed apps, and runs them as root. The node calls this helper, unless it is root itself. */
+/**
+ * Verifies system apps and signed apps, and runs them as root. The node calls this helper, unless it is root
+ * itself.
+ */
 
 export { type Answer, performOn, portOf } from './calls.ts';
 export { Helper } from './helper.ts';

@@ -1,6 +1,6 @@
 /**
- * What `seedling-ctl` does as root: puts a system app into the directory that the helper reads, takes it out, and writes
- * the keys of `apps trust` into root's list of signers.
+ * What `seedling-ctl` does as root: puts a system app into the directory that the helper reads, takes it out,
+ * and writes the keys of `apps trust` into root's list of signers.
  */
 import {
   chmodSync,
@@ -64,8 +64,8 @@ export function installProblem(definition: AppDefinition, environment: Environme
 }
 
 /**
- * Templates get names from their contents, so that the definition's file switches to all of them in one step. Returns the
- * installed text too. Throws an `Error` that says what to do.
+ * Templates get names from their contents, so that the definition's file switches to all of them in one step.
+ * Returns the installed text too. Throws an `Error` that says what to do.
  */
 export function installApp(
   source: AppSource,
@@ -103,7 +103,9 @@ export function uninstallApp(app: string, environment: Environment): Installatio
   return installation;
 }
 
-/** Templates are copied, so it does not matter who can write the originals. The helper has systemd's `PATH`. */
+/**
+ * Templates are copied, so it does not matter who can write the originals. The helper has systemd's `PATH`.
+ */
 function judge(definition: AppDefinition, environment: Environment) {
   const render = definition.render.map((file) => ({ ...file, template_file: null }));
   const { apps } = new InstalledAppsReader(systemAppsDirectory(environment)).read();
@@ -188,8 +190,8 @@ function write(path: string, bytes: Buffer, mode: number): void {
 }
 
 /**
- * A list with a higher serial number replaces the file, so that a retired key goes. Other keys are added to its lines.
- * Throws an `Error` with advice for the operator.
+ * A list with a higher serial number replaces the file, so that a retired key goes. Other keys are added to
+ * its lines. Throws an `Error` with advice for the operator.
  */
 export function addAppSigners(path: string, given: SignerList): void {
   const text = existsSync(path) ? readTextFile(path, appSignersBytesMax).replace(/(?<=[^\n])$/, '\n') : '';

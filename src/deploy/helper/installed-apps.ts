@@ -18,7 +18,9 @@ export interface InstalledApps extends Pick<DescribedApps, 'problems'> {
   readonly apps: readonly { readonly path: string; readonly definition: AppDefinition }[];
 }
 
-/** A file that does not parse may be a system app when it has this word. The directory also holds other apps. */
+/**
+ * A file that does not parse may be a system app when it has this word. The directory also holds other apps.
+ */
 const namesUser = /\buser"?\s*:/;
 
 export function systemAppsDirectory(environment: Environment): string {
@@ -31,7 +33,10 @@ export class InstalledAppsReader {
   readonly #parsed = new Map<string, { readonly text: string; readonly file: DefinitionFile }>();
   readonly #trustsEveryFile: boolean;
 
-  /** `trustsEveryFile` is for a node without a helper, which runs the files of its `apps_dir` whoever can write them. */
+  /**
+   * `trustsEveryFile` is for a node without a helper, which runs the files of its `apps_dir` whoever can
+   * write them.
+   */
   constructor(directory: string, { trustsEveryFile = false } = {}) {
     this.#trustsEveryFile = trustsEveryFile;
     this.directory = directory;

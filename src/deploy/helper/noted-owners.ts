@@ -1,10 +1,11 @@
 /**
  * The users to whom an app's definitions have given its targets.
  *
- * A release may hand a directory to its `owner`, and the release before or after it may name another user, or none. Judged by its own
- * text, that other release could never use the directory. So each `owner` is noted before any step runs, and only from a definition
- * that root has installed or a trusted key has signed. A note grants no rights: a user's directory is only ever used with that user's rights.
- * Notes outlive their app, as its directories do.
+ * A release may hand a directory to its `owner`, and the release before or after it may name another user, or
+ * none. Judged by its own text, that other release could never use the directory. So each `owner` is noted
+ * before any step runs, and only from a definition that root has installed or a trusted key has signed. A
+ * note grants no rights: a user's directory is only ever used with that user's rights. Notes outlive their
+ * app, as its directories do.
  */
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,10 +1,11 @@
 /**
  * The files of root's apps in directories of other users, such as Debian's /etc/postgresql.
  *
- * The directory's owner can put a link in place of any name below it, at any moment, so no look beforehand makes it safe for root
- * to work there. Each read, write and deletion is therefore done by a short process that has become that user for good. Wherever a
- * link leads it, it can do only what the user could do anyway. The path decides and not the definition, because an undo or a dropped
- * file has none. `seteuid` would not do: it changes all threads, on which the files of other apps are being written.
+ * The directory's owner can put a link in place of any name below it, at any moment, so no look beforehand
+ * makes it safe for root to work there. Each read, write and deletion is therefore done by a short process
+ * that has become that user for good. Wherever a link leads it, it can do only what the user could do anyway.
+ * The path decides and not the definition, because an undo or a dropped file has none. `seteuid` would not
+ * do: it changes all threads, on which the files of other apps are being written.
  */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -32,7 +33,10 @@ type Order =
   | ({ readonly method: 'remove' } & Pick<WantedFile, 'path' | 'knownSeal'>)
   | ({ readonly method: 'replace' } & Omit<WantedFile, 'keep' | 'discard'>);
 type Result<Method extends Order['method']> = Awaited<ReturnType<TargetFiles[Method]>>;
-/** Copies lie in root's directory, so the process asks for one, and waits for its path before it overwrites the file. */
+/**
+ * Copies lie in root's directory, so the process asks for one, and waits for its path before it overwrites
+ * the file.
+ */
 type Reply = { readonly keep: Buffer } | { readonly result: unknown };
 
 /** How this process reaches a target of a system app. `program` is the helper's. */
@@ -60,7 +64,8 @@ function closedFiles(refusal: Failed): TargetFiles {
 function filesOf(account: Account, program: string): TargetFiles {
   const { name } = account;
   return {
-    // Taking a seal opens nothing, so it needs no process. After a failure the user's process reads the file, and names the cause.
+    // Taking a seal opens nothing, so it needs no process. After a failure the user's process reads the file,
+    // and names the cause.
     seal: (path) => ownFiles.seal(path).catch(() => null),
     read: (path) => ask(account, program, { method: 'read', path }),
     remove: ({ keep, ...file }) => ask(account, program, { ...file, method: 'remove' }, keep),
@@ -139,7 +144,8 @@ async function carryOut(order: Order, { uid, gid: ownGroup }: Omit<Account, 'hom
   if (order.method === 'remove') return ownFiles.remove({ ...order, keep });
   const held = await ownFiles.read(order.path);
   if (order.method === 'read' || (held !== null && 'ok' in held)) return held;
-  // Only root can change a file's owner. A file that root left here becomes the user's, also when an undo brings its content back.
+  // Only root can change a file's owner. A file that root left here becomes the user's, also when an undo
+  // brings its content back.
   const gid = order.gid ?? held?.gid;
   const group = gid === undefined || process.getgroups?.().includes(gid) ? {} : { gid: ownGroup };
   return ownFiles.replace({ ...order, uid, ...group, keep, discard: async () => {} });

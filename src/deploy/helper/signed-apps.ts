@@ -1,10 +1,12 @@
 /**
- * Decides which signed definitions may run on this machine. The helper uses it, and so does a node that needs no helper.
+ * Decides which signed definitions may run on this machine. The helper uses it, and so does a node that needs
+ * no helper.
  *
- * The node and its leader may be stolen, so every request brings the signed text, and no text is parsed before it is
- * verified against root's list of signers. Two definitions of each app are exempt, because their key may have been removed since
- * they were verified: the running one and the last good one. A record in `directory` has their digests. Nothing else is
- * remembered, so the helper of a new machine serves a restored node like any other.
+ * The node and its leader may be stolen, so every request brings the signed text, and no text is parsed
+ * before it is verified against root's list of signers. Two definitions of each app are exempt, because their
+ * key may have been removed since they were verified: the running one and the last good one. A record in
+ * `directory` has their digests. Nothing else is remembered, so the helper of a new machine serves a restored
+ * node like any other.
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -75,7 +77,10 @@ interface LocalApp {
 }
 
 interface Verified extends Pick<SignedApp, 'digest' | 'signature'> {
-  /** The previous signed text, which parses to an equal definition. It stays valid because the node may not have stored the replacement. */
+  /**
+   * The previous signed text, which parses to an equal definition. It stays valid because the node may not
+   * have stored the replacement.
+   */
   readonly former?: Verified;
 }
 
@@ -83,7 +88,10 @@ interface SignedRecord {
   readonly user: string;
   readonly running: Verified;
   readonly lastGood?: Verified;
-  /** The digest of the local definition that was set aside. The node may have ended before it stored that answer. */
+  /**
+   * The digest of the local definition that was set aside. The node may have ended before it stored that
+   * answer.
+   */
   readonly replaced?: string;
 }
 
@@ -257,7 +265,10 @@ export class SignedApps {
   }
 
   // g[impl signed.signed-again] g[impl signed.removed-key]
-  /** No change follows a text that parses like the held one, so it gets its place in the record now. Only a recorded text is parsed. */
+  /**
+   * No change follows a text that parses like the held one, so it gets its place in the record now. Only a
+   * recorded text is parsed.
+   */
   #passExemption(heldValue: string, { definition, verified }: Omit<Admitted, 'signed'>): void {
     const record = this.#read(definition.name);
     const held = readSignedApp(heldValue);
@@ -334,7 +345,8 @@ export class SignedApps {
         ...Object.fromEntries(roles.map((role) => [role, verified])),
       });
     } catch (error) {
-      // A full disk must not block the app, which may free disk space. An unrecorded text is simply verified again.
+      // A full disk must not block the app, which may free disk space. An unrecorded text is simply verified
+      // again.
       if (!isDiskFull(error)) throw error;
       this.#options.warn(this.#unusable(name, error));
     }
@@ -357,7 +369,8 @@ export class SignedApps {
     try {
       return JSON.parse(readFileSync(this.#pathOf(app), 'utf8')) as SignedRecord;
     } catch (error) {
-      // Without its record an app has no exempt text, which is safe, and needs nobody to come and delete the file.
+      // Without its record an app has no exempt text, which is safe, and needs nobody to come and delete the
+      // file.
       if (isCode(error, 'ENOENT') || error instanceof SyntaxError) return null;
       throw error;
     }
@@ -380,7 +393,9 @@ function textsOf(recorded: Verified | undefined): readonly Verified[] {
   return [recorded, recorded?.former].filter((text) => text !== undefined);
 }
 
-/** The signature that comes with an exempt text is not verified, so the recorded one says who signed the text. */
+/**
+ * The signature that comes with an exempt text is not verified, so the recorded one says who signed the text.
+ */
 function signerOf(exempt: Verified | undefined, text: string): string | null {
   const read = exempt === undefined ? null : readSignedApp(text + exempt.signature);
   return read?.ok === true ? read.value.signer : null;

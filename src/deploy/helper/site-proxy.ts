@@ -1,6 +1,7 @@
 /**
- * The proxy for root's downloads. The node must not choose it, so the helper reads the file itself. An `EnvironmentFile` in the
- * helper's unit would take every variable that is meant for the node, whoever can write the file.
+ * The proxy for root's downloads. The node must not choose it, so the helper reads the file itself. An
+ * `EnvironmentFile` in the helper's unit would take every variable that is meant for the node, whoever can
+ * write the file.
  */
 import { existsSync } from 'node:fs';
 import { errorText } from '../../node/protocol/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Judges who can change what a path leads to. A path is trusted when only the given users can write the directories on
- * its way, so nobody else can put a link there between this look and the use of the path.
+ * Judges who can change what a path leads to. A path is trusted when only the given users can write the
+ * directories on its way, so nobody else can put a link there between this look and the use of the path.
  */
 
 import { lstatSync, readlinkSync, type Stats } from 'node:fs';
@@ -22,20 +22,26 @@ import type { NotedOwner } from './noted-owners.ts';
 /** As many as Linux follows. */
 const linksMax = 40;
 const writableByOthers = 0o022;
-/** Everybody may add a name to such a directory, as to /tmp, and nobody may replace the name of another user. */
+/**
+ * Everybody may add a name to such a directory, as to /tmp, and nobody may replace the name of another user.
+ */
 const sticky = 0o1000;
 
 export interface Occasion {
   /**
-   * `new`: a definition that is not confirmed here is about to place files, so noted owners are not trusted. `back`: a good state is restored as far as
-   * possible, so the paths of its commands are checked only when they start. `other`: no file is placed.
-   * `advance`: as `other`, before the definition is accepted. Each task is judged again.
+   * `new`: a definition that is not confirmed here is about to place files, so noted owners are not trusted.
+   * `back`: a good state is restored as far as possible, so the paths of its commands are checked only when
+   * they start. `other`: no file is placed. `advance`: as `other`, before the definition is accepted. Each
+   * task is judged again.
    */
   readonly is: 'new' | 'back' | 'other' | 'advance';
   readonly noted: readonly NotedOwner[];
 }
 
-/** Why another user could steer this app, with what to do; null when none can. `searched` is the `PATH` of commands. */
+/**
+ * Why another user could steer this app, with what to do; null when none can. `searched` is the `PATH` of
+ * commands.
+ */
 export function untrustedPart(
   definition: AppDefinition,
   account: Account,
@@ -57,7 +63,10 @@ export function untrustedPart(
   return problem === undefined ? null : `${problem}. Only ${who} may change what ${definition.name} uses`;
 }
 
-/** The final check of paths, made when a command starts or a signal is sent. It makes no exception for noted owners. */
+/**
+ * The final check of paths, made when a command starts or a signal is sent. It makes no exception for noted
+ * owners.
+ */
 export function untrustedPath(paths: readonly string[], user?: string): string | null {
   forgetAccounts();
   const users = withUser(ownUsers(), user);
@@ -100,7 +109,10 @@ function uidsOf(noted: readonly NotedOwner[]): readonly number[] {
   return noted.flatMap(({ owner }) => accountOf(owner)?.uid ?? []);
 }
 
-/** In another user's directory, an entry cannot have its `owner`, nor a group that this user is not in. Demanding them would cause endless repairs. */
+/**
+ * In another user's directory, an entry cannot have its `owner`, nor a group that this user is not in.
+ * Demanding them would cause endless repairs.
+ */
 export function withPossibleOwner(file: AppRender): AppRender {
   const { owner, group, ...rest } = file;
   const uid = obstacleForRoot(someFileOf(file.target))?.uid;
@@ -206,7 +218,10 @@ function walk(path: string, trust: Trust): Obstacle | null {
   return null;
 }
 
-/** In a directory that others can write, such as /tmp, another user may have made the entry, or can still make a missing one. */
+/**
+ * In a directory that others can write, such as /tmp, another user may have made the entry, or can still make
+ * a missing one.
+ */
 function plantedObstacle(
   path: string,
   entry: Stats | undefined,

@@ -1,6 +1,6 @@
 /**
- * Carries out the calls of system apps, each as its app's user: in this process when that is its own user, and else in a
- * worker that has no other rights. The helper uses it, and so does a node that needs no helper.
+ * Carries out the calls of system apps, each as its app's user: in this process when that is its own user,
+ * and else in a worker that has no other rights. The helper uses it, and so does a node that needs no helper.
  */
 
 import { spawn } from 'node:child_process';
@@ -42,7 +42,9 @@ export interface UserChangesOptions {
   /** Marks the commands among those of other nodes on the machine. */
   readonly node: string;
   readonly environment: Environment;
-  /** The owners that each app has named before. Absent: each definition is judged by its own `owner` alone. */
+  /**
+   * The owners that each app has named before. Absent: each definition is judged by its own `owner` alone.
+   */
   readonly owners?: NotedOwners;
   /** Ends idle workers. Without it, they run until `close`. */
   readonly clock?: Clock;
@@ -55,7 +57,9 @@ interface Worker {
   idleTimer?: unknown;
 }
 
-/** Longer than the usual minute between health checks, because starting a process costs far more than a check. */
+/**
+ * Longer than the usual minute between health checks, because starting a process costs far more than a check.
+ */
 export const idleMsDefault = 90_000;
 export const workerOption = '--worker';
 const pulseOption = '--pulse';
@@ -76,7 +80,8 @@ export class UserChanges {
     const judged = call.method === 'forget' ? { ...definition, ...nothingUsed } : definition;
     const { owners, environment } = this.#options;
     const unnoted = owners?.note(definition) ?? null;
-    // A `chown` without its note could not be undone. Other tasks go on, as on a full disk, and each tries the note again.
+    // A `chown` without its note could not be undone. Other tasks go on, as on a full disk, and each tries
+    // the note again.
     if (unnoted !== null && call.method === 'prepare' && !call.request.isGoodPrepare)
       return refuseCall(hear, unnoted);
     const occasion = { is: occasionOf(call), noted: owners?.of(definition.name) ?? [] };
@@ -178,7 +183,10 @@ export class UserChanges {
 
 const nothingUsed = { install: null, on_change: null, render: [], signal: null } as const;
 
-/** The helper cannot verify the node's claim that a state was good. So the claim allows no more than an undo, which the node may ask for at any time. */
+/**
+ * The helper cannot verify the node's claim that a state was good. So the claim allows no more than an undo,
+ * which the node may ask for at any time.
+ */
 function occasionOf(call: Call): Occasion['is'] {
   if (call.method === 'change') return call.request.isConfirmed ? 'back' : 'new';
   if (call.method === 'prepare') return call.request.isGoodPrepare ? 'back' : 'other';
@@ -266,7 +274,9 @@ export function openOwnChanges(
   };
 }
 
-/** The worker: gives up the rights of root for good, and serves its parent until the parent closes the stream. */
+/**
+ * The worker: gives up the rights of root for good, and serves its parent until the parent closes the stream.
+ */
 export async function work(
   [name = '', uid = '', gid = '', directory = '', node = '', option]: readonly string[],
   parts: Pick<OwnChangesOptions, 'clock' | 'environment' | 'warn'>,

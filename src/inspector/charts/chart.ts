@@ -24,7 +24,10 @@ export interface Box extends Point {
   readonly height: number;
 }
 
-/** A line of text in a box. Its place follows from the box (`placedLines`): an eighth less for the page to load. */
+/**
+ * A line of text in a box. Its place follows from the box (`placedLines`): an eighth less for the page to
+ * load.
+ */
 export interface ChartLine {
   readonly text: string;
   readonly role: 'trigger' | 'actions' | 'note';
@@ -71,7 +74,10 @@ export interface PageDrawing {
   readonly edges: readonly PageEdge[];
 }
 
-/** `compact`: all states, and arrows without words between the outermost. `outline`: with events and guards. `full`: with actions, too. */
+/**
+ * `compact`: all states, and arrows without words between the outermost. `outline`: with events and guards.
+ * `full`: with actions, too.
+ */
 export type ChartDetail = 'compact' | 'outline' | 'full';
 
 /** A machine with a layout for each `ChartDetail`. */

@@ -1,8 +1,9 @@
 /**
  * Which version each linked member reached when, where this node knows it: bounded, newest last.
  *
- * A peer tells the leader of a new version at once. It tells a member that has the version only seconds later, and a new link's
- * first hello does not say since when the peer has had it. Those times would measure the announcement, so they are left out.
+ * A peer tells the leader of a new version at once. It tells a member that has the version only seconds
+ * later, and a new link's first hello does not say since when the peer has had it. Those times would measure
+ * the announcement, so they are left out.
  */
 import type { InspectionEvent } from 'xstate';
 import type { Clock } from '../../node/ports/index.ts';
@@ -38,7 +39,10 @@ export class Convergence {
   #links: Links = [];
   #publishes: readonly Seen[] = [];
 
-  /** `ownSeq` is the stored version, which is not recorded as a new one. `onMark` is called after every addition. */
+  /**
+   * `ownSeq` is the stored version, which is not recorded as a new one. `onMark` is called after every
+   * addition.
+   */
   constructor(ownFingerprint: string, ownSeq: number, clock: Clock, onMark: (mark: ReachedMark) => void) {
     this.#ownFingerprint = ownFingerprint;
     this.#ownSeq = ownSeq;
@@ -87,7 +91,8 @@ export class Convergence {
     if (seq <= before) return;
     if (this.#held.size >= heldMax) this.#held.clear();
     this.#held.set(linkId, seq);
-    // Without a grove this node has no version, so an old one would look new, and its delay would last until the next join.
+    // Without a grove this node has no version, so an old one would look new, and its delay would last until
+    // the next join.
     if (this.#ownSeq === 0) return;
     const isTimely = (publish: Seen) => publish.at === null || (leads && before > 0 && before < publish.seq);
     // The version in a new link's first hello counts as news only if it is newer than ours.

@@ -1,6 +1,6 @@
 /**
- * The shared part of all feeds: the flight recorder, one batch timer that runs only while a page waits for data, and
- * frames that are encoded once for all pages.
+ * The shared part of all feeds: the flight recorder, one batch timer that runs only while a page waits for
+ * data, and frames that are encoded once for all pages.
  */
 
 import type { InspectionEvent } from 'xstate';
@@ -100,7 +100,9 @@ export class FeedBroadcaster {
     return new Rounds({ node, clock: this.clock, processorMs, failed: this.#failed });
   }
 
-  /** A mistake in what is shown ends what shows it, and is logged; the node goes on. False when there was one. */
+  /**
+   * A mistake in what is shown ends what shows it, and is logged; the node goes on. False when there was one.
+   */
   guarded(show: () => void): boolean {
     try {
       show();

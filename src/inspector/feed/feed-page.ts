@@ -1,6 +1,6 @@
 /**
- * The feed of one page: its subscriptions, and the data of its next batch. A page that reads slowly is sent nothing
- * until it has read. Then it is told how many records were dropped and receives the current state.
+ * The feed of one page: its subscriptions, and the data of its next batch. A page that reads slowly is sent
+ * nothing until it has read. Then it is told how many records were dropped and receives the current state.
  */
 
 import type { EventDelivery } from '../../node/ports/index.ts';
@@ -212,7 +212,8 @@ export class FeedPage implements FeedReader {
     const { recorder } = this.#broadcaster;
     const { next } = recorder;
     this.#cursor = next;
-    // A page that subscribes again and again without reading must not make the node buffer the past each time.
+    // A page that subscribes again and again without reading must not make the node buffer the past each
+    // time.
     const isFull = this.#socket.bufferedAmount > waitingBytesMax;
     const gap: Past = { records: [{ kind: 'gap', at: now }], actors: [] };
     this.#send({
@@ -241,7 +242,8 @@ export class FeedPage implements FeedReader {
   }
 
   #send(frame: FeedFrame): void {
-    // Records and contexts come twenty times a second: compressing them would cost the node more than it saves.
+    // Records and contexts come twenty times a second: compressing them would cost the node more than it
+    // saves.
     this.#socket.send(JSON.stringify(frame), {
       compress: frame.type === 'answer' || frame.type === 'events' || frame.type === 'actors',
     });

@@ -37,7 +37,10 @@ const schema = z.union([
   z.strictObject({ type: z.enum(['forget', 'refresh']), id }),
 ]);
 
-/** Gives the reader of one page's messages; null stands for a binary one. A malformed message, or too many, close the socket. */
+/**
+ * Gives the reader of one page's messages; null stands for a binary one. A malformed message, or too many,
+ * close the socket.
+ */
 export function readRequests(
   socket: FeedSocket,
   clock: Clock,

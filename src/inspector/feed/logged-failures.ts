@@ -1,4 +1,7 @@
-/** The failures in the node's event log. They are all that is known of the time before the node recorded its actors. */
+/**
+ * The failures in the node's event log. They are all that is known of the time before the node recorded its
+ * actors.
+ */
 import type { Json } from '../../node/protocol/types.ts';
 
 const failureTypes: ReadonlySet<string> = new Set([
@@ -22,7 +25,10 @@ export function isLoggedFailure(type: string, data: Fields): boolean {
   return failureTypes.has(type) || refusedValue(type, data) !== null;
 }
 
-/** Which value a program refuses, or an app for its kind or pattern. Null for any other event, such as a value that only waits. */
+/**
+ * Which value a program refuses, or an app for its kind or pattern. Null for any other event, such as a value
+ * that only waits.
+ */
 export function refusedValue(
   type: unknown,
   { app, app_param, params, reason, is_refused }: Fields,

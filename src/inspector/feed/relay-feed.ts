@@ -1,4 +1,6 @@
-/** Connects a browser's WebSocket to a feed of a node in another process. The node's frames pass unchanged. */
+/**
+ * Connects a browser's WebSocket to a feed of a node in another process. The node's frames pass unchanged.
+ */
 import type { WebSocket } from 'ws';
 import { type LineStream, operatorLimits } from '../../node/operator/index.ts';
 import type { Clock } from '../../node/ports/index.ts';
@@ -7,7 +9,10 @@ import { waitingBytesMax } from '../limits.ts';
 import type { RemoteNode } from '../subject.ts';
 import { readRequests } from './feed-request.ts';
 
-/** Returns the function that ends the node's feed. When the node ends it, the WebSocket closes and the page connects again. */
+/**
+ * Returns the function that ends the node's feed. When the node ends it, the WebSocket closes and the page
+ * connects again.
+ */
 export function relayFeed(
   socket: WebSocket,
   node: RemoteNode,

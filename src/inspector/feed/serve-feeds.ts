@@ -1,4 +1,7 @@
-/** Accepts WebSockets: checks the session, limits their number and their requests, and closes dead connections. */
+/**
+ * Accepts WebSockets: checks the session, limits their number and their requests, and closes dead
+ * connections.
+ */
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';

@@ -1,6 +1,6 @@
 /**
- * The feed in the message format of `@statelyai/inspect`, for third-party tools: one JSON object a message. The same
- * allow-list applies, and a slow tool loses messages.
+ * The feed in the message format of `@statelyai/inspect`, for third-party tools: one JSON object a message.
+ * The same allow-list applies, and a slow tool loses messages.
  */
 import type { WebSocket } from 'ws';
 import type { InspectionEvent } from 'xstate';

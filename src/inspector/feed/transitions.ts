@@ -1,4 +1,7 @@
-/** A transition that was taken, by its place in the definition: state, event, and which candidate of that event. */
+/**
+ * A transition that was taken, by its place in the definition: state, event, and which candidate of that
+ * event.
+ */
 
 import { memoized } from '../../node/protocol/index.ts';
 import type { TransitionTaken } from '../contract.ts';

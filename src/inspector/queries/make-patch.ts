@@ -26,7 +26,9 @@ function fieldsOf(object: JsonObject): ReadonlyMap<string, Json> {
   return new Map(Object.entries(object).filter(([, value]) => value !== undefined));
 }
 
-/** Items are found wherever they were, so a list that is sorted anew or grows at its head costs a few bytes. */
+/**
+ * Items are found wherever they were, so a list that is sorted anew or grows at its head costs a few bytes.
+ */
 function listPatch(before: readonly Json[], after: readonly Json[]): Patch | null {
   const old = before.map((item) => JSON.stringify(item));
   const fresh = after.map((item) => JSON.stringify(item));

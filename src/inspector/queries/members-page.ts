@@ -1,4 +1,7 @@
-/** `/page/members`: searches, counts and sorts all members on the node, so that the page gets only the rows that it shows. */
+/**
+ * `/page/members`: searches, counts and sorts all members on the node, so that the page gets only the rows
+ * that it shows.
+ */
 import * as z from 'zod';
 import type { DeployNode } from '../../deploy/method.ts';
 import type { MemberStatus, Rollout } from '../../deploy/operate/contract/rollout-results.ts';

@@ -1,6 +1,7 @@
 /**
- * Reads the queries of all open pages in rounds, each query once however many pages show it. A verdict on a member changes with
- * time and with reports that cause no event, so rounds go on while nothing happens. The pause between them grows with their cost.
+ * Reads the queries of all open pages in rounds, each query once however many pages show it. A verdict on a
+ * member changes with time and with reports that cause no event, so rounds go on while nothing happens. The
+ * pause between them grows with their cost.
  */
 import type { Clock } from '../../node/ports/index.ts';
 import { beatMs, routineEventTypes } from '../contract.ts';
@@ -27,7 +28,10 @@ export interface RoundTaker {
 export interface RoundsOptions {
   readonly node: QueriedNode;
   readonly clock: Clock;
-  /** Processor time of the whole process so far. Unlike the clock, it leaves out the time that other programs take. */
+  /**
+   * Processor time of the whole process so far. Unlike the clock, it leaves out the time that other programs
+   * take.
+   */
   readonly processorMs: () => number;
   readonly failed: (error: unknown) => void;
 }

@@ -1,4 +1,7 @@
-/** Follows values through a socket of this machine's node. A program gets this with `import … from 'grove-node/follow'`. */
+/**
+ * Follows values through a socket of this machine's node. A program gets this with
+ * `import … from 'grove-node/follow'`.
+ */
 /// <reference types="node" preserve="true" />
 import { checkArguments } from '../config-arguments.ts';
 import type { Apply, ConfigOptions, ConfigSchemas, FollowConfig } from '../config-types.ts';
@@ -17,7 +20,10 @@ export interface FollowOptions {
   readonly socket: string;
 }
 
-/** Each `config` has a connection of its own. It waits for a node that is down, and rejects if the node refuses its names. */
+/**
+ * Each `config` has a connection of its own. It waits for a node that is down, and rejects if the node
+ * refuses its names.
+ */
 export function follow(options: FollowOptions): { readonly config: FollowConfig } {
   const path = options?.socket;
   if (typeof path !== 'string' || path === '')
@@ -30,7 +36,8 @@ export function follow(options: FollowOptions): { readonly config: FollowConfig 
       throw new TypeError(
         'a pattern needs a plain object with a schema for each key, and no schema of an object',
       );
-    // The node would take the two for replicas, and a value that one refuses would be withheld from the other.
+    // The node would take the two for replicas, and a value that one refuses would be withheld from the
+    // other.
     if (followers.get(name)?.isStopped === false)
       throw new Error(`this program has a config named ${name}: stop it, or give this one another \`name\``);
     const follower = new Follower({ ...declared, path, schemas, apply, askedMs: given.timeoutMs });

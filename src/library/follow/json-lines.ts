@@ -5,7 +5,10 @@ export type Line = { readonly [field: string]: unknown };
 /** By name. A name without a value is absent. */
 export type Texts = { readonly [name: string]: string | undefined };
 
-/** `take` gets null for a line that is no JSON object, or is longer than `charactersMax`. An error closes the socket, and nothing more. */
+/**
+ * `take` gets null for a line that is no JSON object, or is longer than `charactersMax`. An error closes the
+ * socket, and nothing more.
+ */
 export function readLines(socket: Socket, charactersMax: number, take: (line: Line | null) => void): void {
   let rest = '';
   socket.on('error', () => {});

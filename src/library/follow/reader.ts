@@ -1,4 +1,6 @@
-/** A connection that only reads, such as that of `seedling-ctl env`. It is in no report, and holds up nothing. */
+/**
+ * A connection that only reads, such as that of `seedling-ctl env`. It is in no report, and holds up nothing.
+ */
 import type { Socket } from 'node:net';
 import { KeptConfig } from '../kept-config.ts';
 import { heldValues, notGranted, readValues } from '../watch-value.ts';
@@ -29,7 +31,10 @@ export class Reader {
     this.list = list;
   }
 
-  /** Returns false if the reader is still owed a set. One that has not read the last line gets only the newest set later. */
+  /**
+   * Returns false if the reader is still owed a set. One that has not read the last line gets only the newest
+   * set later.
+   */
   tell(reading: Reading): boolean {
     if (reading === null || this.#socket.writableLength > 0) return false;
     if (typeof reading === 'string') {

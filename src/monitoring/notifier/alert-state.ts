@@ -1,4 +1,7 @@
-/** The memory of a notifier: what was told, and what is due. It reads the node and the store, and leaves the decisions to `src/deploy/rollouts/rules/findings`. */
+/**
+ * The memory of a notifier: what was told, and what is due. It reads the node and the store, and leaves the
+ * decisions to `src/deploy/rollouts/rules/findings`.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { noteOf, whenStoreFails } from '../../../actors/index.ts';
@@ -106,7 +109,10 @@ export class AlertState {
     };
   }
 
-  /** Null while the database cannot be read, which is a problem of `status`. Empty notes would repeat every alarm. */
+  /**
+   * Null while the database cannot be read, which is a problem of `status`. Empty notes would repeat every
+   * alarm.
+   */
   #load(): NotifierNotes | null {
     const { store, system } = this.#parts;
     return whenStoreFails(
@@ -137,7 +143,10 @@ export class AlertState {
     this.#readEvent = events.newest;
   }
 
-  /** Compares with the store itself, so that the notes return after a failed write, a healing, or a change of groves. */
+  /**
+   * Compares with the store itself, so that the notes return after a failed write, a healing, or a change of
+   * groves.
+   */
   #keep(notes: NotifierNotes): void {
     const { store, log } = this.#parts;
     this.#notes = notes;

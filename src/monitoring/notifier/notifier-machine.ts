@@ -1,8 +1,10 @@
 /**
- * Tells people when something breaks. It looks at the node at a steady pace, and posts one message for a look that has news.
+ * Tells people when something breaks. It looks at the node at a steady pace, and posts one message for a look
+ * that has news.
  *
- * The looks go on in every state, because they measure how long a finding lasts. After a failed post the notifier pauses, and the
- * first look after the pause brings the next try. What was told is kept outside, because this actor may be replaced at any time.
+ * The looks go on in every state, because they measure how long a finding lasts. After a failed post the
+ * notifier pauses, and the first look after the pause brings the next try. What was told is kept outside,
+ * because this actor may be replaced at any time.
  */
 
 import { assign, raise, setup } from 'xstate';

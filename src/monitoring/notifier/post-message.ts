@@ -3,7 +3,10 @@
 import { decodePercent } from '../../node/transport/index.ts';
 import { byName } from '../../support/files/index.ts';
 
-/** Null: the receiver has answered with a 2xx. Otherwise the cause of the failure, which has nothing of the URL. Never rejects. */
+/**
+ * Null: the receiver has answered with a 2xx. Otherwise the cause of the failure, which has nothing of the
+ * URL. Never rejects.
+ */
 type PostMessage = (url: string, text: string, signal: AbortSignal) => Promise<string | null>;
 
 export const postMessage: PostMessage = async (url, text, signal) => {
@@ -19,7 +22,8 @@ export const postMessage: PostMessage = async (url, text, signal) => {
 
 /** Node's `request` follows no redirect, and unlike `fetch` it takes a look-up of our own. */
 function statusOf(url: URL, body: string, signal: AbortSignal): Promise<number> {
-  // Loaded at first use, because most nodes never send a message. An `import` would also load the library behind `fetch`.
+  // Loaded at first use, because most nodes never send a message. An `import` would also load the library
+  // behind `fetch`.
   const { request } =
     url.protocol === 'https:'
       ? process.getBuiltinModule('node:https')

@@ -1,4 +1,7 @@
-/** Gives the notifier's chart its IO. The URL is a secret, so it stays in these closures, and out of every context and event. */
+/**
+ * Gives the notifier's chart its IO. The URL is a secret, so it stays in these closures, and out of every
+ * context and event.
+ */
 
 import type { ActorRefFrom } from 'xstate';
 import { callbackActor, noteOf, whenStoreFails } from '../../../actors/index.ts';
@@ -72,7 +75,10 @@ export function notifierProblems(
   return cause === null || failures < failuresMin ? [] : [problemOf('notify-failing', { failures, cause })];
 }
 
-/** So that the same URL counts as new when the option returns, and its receiver hears nothing of the time between. */
+/**
+ * So that the same URL counts as new when the option returns, and its receiver hears nothing of the time
+ * between.
+ */
 function forgetReceiver({ store, log }: AlertParts): void {
   if (noteOf(store, notifierNote) === null) return;
   whenStoreFails(

@@ -91,7 +91,10 @@ function unreadableSecretsAdvice(
   });
 }
 
-/** The room that is left in the payload, for `status`. Measuring prints the whole payload, and the result is the same until the next one. */
+/**
+ * The room that is left in the payload, for `status`. Measuring prints the whole payload, and the result is
+ * the same until the next one.
+ */
 export const roomLeft = memoized((payload: Payload): Room => roomOf(payload));
 
 // g[impl payload.room]

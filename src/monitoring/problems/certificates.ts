@@ -1,4 +1,7 @@
-/** Finds the params with a site's certificate that ends soon. Its app is healthy until then, so only the leader can warn in time. */
+/**
+ * Finds the params with a site's certificate that ends soon. Its app is healthy until then, so only the
+ * leader can warn in time.
+ */
 import { X509Certificate } from 'node:crypto';
 import { currentPayload, type Problem } from '../../node/operator/index.ts';
 import {
@@ -18,7 +21,10 @@ const warnedShareMax = 1 / 4;
 const paramsMax = 10;
 /** A shorter secret has no room for a certificate, so passwords are not opened. */
 const sealedCharactersMin = 512;
-/** Opening and parsing so many values takes some 50 ms, and each of 2,000 sites may have a key and a certificate. */
+/**
+ * Opening and parsing so many values takes some 50 ms, and each of 2,000 sites may have a key and a
+ * certificate.
+ */
 const valuesPerTurn = 64;
 const certificateBlock = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
@@ -40,7 +46,10 @@ interface Reading {
   readonly unread: Value[];
 }
 
-/** For each node. Every site may have its own certificate, so a new version reads only the values that changed. */
+/**
+ * For each node. Every site may have its own certificate, so a new version reads only the values that
+ * changed.
+ */
 const readings = new WeakMap<object, Reading>();
 
 /** One problem for each param, the earliest end first. */
@@ -101,7 +110,10 @@ function mayHaveCertificate(place: Value): boolean {
   return place.kind !== 'app' && place.value.search(certificateBlock) !== -1;
 }
 
-/** A chain begins with the site's certificate. A bundle of authorities often contains expired certificates, and still works. */
+/**
+ * A chain begins with the site's certificate. A bundle of authorities often contains expired certificates,
+ * and still works.
+ */
 function datesOf(text: string): Dates {
   const [first, ...others] = text.match(certificateBlock) ?? [];
   // The service that reads a damaged certificate refuses it.

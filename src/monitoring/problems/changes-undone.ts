@@ -1,4 +1,7 @@
-/** Changes that members held and that the grove went on without: the leader's list, its problems, and their dismissal. */
+/**
+ * Changes that members held and that the grove went on without: the leader's list, its problems, and their
+ * dismissal.
+ */
 
 import { currentPayload, memberName, method, type Problem, result } from '../../node/operator/index.ts';
 import type { NodeView } from '../../node/operator/node-view.ts';
@@ -123,7 +126,9 @@ function lostChanges(version: UndoneVersion, leader: string): LostChanges {
 }
 
 // g[impl undone.ends]
-/** `name`: the beginning of a hash, or the id of a member's loss. Dismissing a version twice is no mistake. */
+/**
+ * `name`: the beginning of a hash, or the id of a member's loss. Dismissing a version twice is no mistake.
+ */
 export async function dismissUndone(
   parts: ControlSources,
   name: string,

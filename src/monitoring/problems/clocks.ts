@@ -1,6 +1,6 @@
 /**
- * Lists a difference between the clocks of the leader and a member as a problem, on both. Either clock may be wrong.
- * A report may have waited on its way, so an old date alone proves nothing.
+ * Lists a difference between the clocks of the leader and a member as a problem, on both. Either clock may be
+ * wrong. A report may have waited on its way, so an old date alone proves nothing.
  */
 
 import {
@@ -74,14 +74,16 @@ function differenceText(aheadMs: number): string {
   return `${spanText(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'}`;
 }
 
-/** The leader reports every five minutes, so its newest report is at most this old when a new link brings it. */
+/**
+ * The leader reports every five minutes, so its newest report is at most this old when a new link brings it.
+ */
 const leaderReportAgeMsMax = 6 * 60_000;
 
 // i[impl server.status]
 /**
- * Compares this node's clock with the leader's. Each report and each payload of the leader has the time of its clock.
- * Whole seconds, negative when the leader's clock is behind; 0 when the difference is below the precision of this
- * measurement. Null on the leader, outside a grove, and while nothing can be said.
+ * Compares this node's clock with the leader's. Each report and each payload of the leader has the time of
+ * its clock. Whole seconds, negative when the leader's clock is behind; 0 when the difference is below the
+ * precision of this measurement. Null on the leader, outside a grove, and while nothing can be said.
  */
 export function leaderClockAhead(parts: Pick<ControlSources, 'system' | 'store' | 'clock'>): number | null {
   const { system, store, clock } = parts;
@@ -91,7 +93,8 @@ export function leaderClockAhead(parts: Pick<ControlSources, 'system' | 'store' 
   const known = knownReports({ system }).known.get(leader);
   const { startedMs, wallOffsetMs } = system.reporter;
   const nowMs = clock.now();
-  // A clock that was set since the leader's last report shows first in a payload: one that waits, or the one in force.
+  // A clock that was set since the leader's last report shows first in a payload: one that waits, or the one
+  // in force.
   const waiting = futurePayload({ store });
   const newest =
     waiting === null
@@ -107,7 +110,8 @@ export function leaderClockAhead(parts: Pick<ControlSources, 'system' | 'store' 
   const heardMs = known.heardMs + wallOffsetMs;
   const aheadMs = saidMs - heardMs;
   if (aheadMs > 0) return Math.round(aheadMs / 1_000);
-  // An old report may have waited at another member, so only the leader's own link shows that its clock is behind.
+  // An old report may have waited at another member, so only the leader's own link shows that its clock is
+  // behind.
   const link = connectedPeers({ system }).get(leader);
   const linkedMs = parseTimestamp(link?.greetedAt ?? '');
   if (linkedMs === null || heardMs < linkedMs) return null;

@@ -22,7 +22,10 @@ import {
 } from '../../node/protocol/index.ts';
 import type { Payload, SealedValue } from '../../node/protocol/types.ts';
 
-/** The newest removals get an advice each, the others one together. The same holds for members that left a group. */
+/**
+ * The newest removals get an advice each, the others one together. The same holds for members that left a
+ * group.
+ */
 const namedRemovalsMax = 8;
 
 const lateLabelsMax = 5;
@@ -44,7 +47,9 @@ interface Sources extends Version {
   /** Null for a version that the history lacks. */
   readonly versionAt: (seq: number) => Version | null;
   awaited(name: string): readonly AwaitedSecret[];
-  /** Collects, by the key of a secret that has a new value, the members that still run with the exposed one. */
+  /**
+   * Collects, by the key of a secret that has a new value, the members that still run with the exposed one.
+   */
   readonly lateLabels: Map<string, Set<string>>;
 }
 
@@ -125,7 +130,9 @@ function atRemoval(
 }
 
 // g[impl secret.former-roles]
-/** A leader or standby knows every value of its time, although its keys to some were gone before its removal. */
+/**
+ * A leader or standby knows every value of its time, although its keys to some were gone before its removal.
+ */
 function inRole(sources: Sources, recorded: Exposure | undefined, isNamed: boolean): readonly Exposure[] {
   if (recorded?.role === undefined) return [];
   const { heldAtSeq, endedAtSeq } = recorded.role;
@@ -175,8 +182,9 @@ function narrowed(exposure: Exposure, isKept: (key: string) => boolean): readonl
 }
 
 /**
- * Whether a secret still has the value that it had in the version `seq`, in the grove or in an app that has not taken a new one. A secret
- * that was set again for other readers, or set back, has a new number and the old value: `compares` finds those too, by opening both.
+ * Whether a secret still has the value that it had in the version `seq`, in the grove or in an app that has
+ * not taken a new one. A secret that was set again for other readers, or set back, has a new number and the
+ * old value: `compares` finds those too, by opening both.
  */
 function unchangedSince(sources: Sources, seq: number, compares: boolean) {
   const { open, versionAt } = sources;
@@ -196,7 +204,8 @@ function unchangedSince(sources: Sources, seq: number, compares: boolean) {
     const value = valuesOf(payload, fingerprint).find((one) => one.name === name);
     if (value === undefined || !isSealed(value) || secretKey(value) !== key) return false;
     if (runsSeq !== null) return version === null ? runsSeq <= seq : isOldIn(version, key);
-    // An app that has never worked counts only if it was there at the removal, as on the machine that replaced the member.
+    // An app that has never worked counts only if it was there at the removal, as on the machine that
+    // replaced the member.
     const wasMember = version !== null && payload.members.some(({ fp }) => fp === fingerprint);
     return wasMember && assignedApps(payload, fingerprint).has(paramOfApp(app));
   };

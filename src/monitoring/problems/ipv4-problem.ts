@@ -1,13 +1,16 @@
 /**
- * Whether `[::]` takes IPv4 as well. The system decides that for UDP, and Node has no way to ask for it; for TCP Node does ask.
- * Source: `IPV6_V6ONLY` in ipv6(7), `uv__udp_bind` and `uv__tcp_bind` of libuv.
+ * Whether `[::]` takes IPv4 as well. The system decides that for UDP, and Node has no way to ask for it; for
+ * TCP Node does ask. Source: `IPV6_V6ONLY` in ipv6(7), `uv__udp_bind` and `uv__tcp_bind` of libuv.
  */
 import { readFileSync } from 'node:fs';
 import type { Problem } from '../../node/operator/index.ts';
 import { parseAddress, problemOf } from '../../node/protocol/index.ts';
 import { orElse } from '../../support/files/index.ts';
 
-/** "1": a socket on `[::]` takes IPv6 alone. Each network namespace has its own; other systems than Linux have no such file. */
+/**
+ * "1": a socket on `[::]` takes IPv6 alone. Each network namespace has its own; other systems than Linux have
+ * no such file.
+ */
 const settingPath = '/proc/sys/net/ipv6/bindv6only';
 
 // t[impl listen.no-ipv4]

@@ -1,4 +1,7 @@
-/** Problems with the keys of operators: mistakes in `authorized_keys`, keys that a restore brought back, and what revoked keys made. */
+/**
+ * Problems with the keys of operators: mistakes in `authorized_keys`, keys that a restore brought back, and
+ * what revoked keys made.
+ */
 import type { AuthorisedKeys, Problem, RevokedKey } from '../../node/operator/index.ts';
 import { problemOf } from '../../node/protocol/index.ts';
 

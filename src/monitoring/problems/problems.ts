@@ -49,7 +49,10 @@ export function findProblems(given: ControlSources & DeployView): readonly Probl
   );
 }
 
-/** The problem of a read that has just failed, unless `problems` already says that the database cannot be read. */
+/**
+ * The problem of a read that has just failed, unless `problems` already says that the database cannot be
+ * read.
+ */
 export function readFailure(
   problems: readonly Problem[],
   given: ControlSources,
@@ -60,7 +63,9 @@ export function readFailure(
   return [damaged ?? problemOf('store-unreadable', { part: 'the database', error })];
 }
 
-/** Adds to the caller's list, so that a read that fails does not lose the problems that were found before it. */
+/**
+ * Adds to the caller's list, so that a read that fails does not lose the problems that were found before it.
+ */
 function addProblemsOfParts(parts: ControlSources & DeployView, problems: Problem[]): readonly Problem[] {
   const { system, loopbackOnly } = parts;
   const snapshot = system.supervisor.getSnapshot();
@@ -132,7 +137,10 @@ function upgradeNeeded({ system }: ControlSources): readonly Problem[] {
 }
 
 // g[impl param.unfit-listed]
-/** Params whose value does not fit their kind, as an earlier release could publish. Only the leader can fix them. */
+/**
+ * Params whose value does not fit their kind, as an earlier release could publish. Only the leader can fix
+ * them.
+ */
 function unfitParams(parts: ControlSources): readonly Problem[] {
   return (currentPayload(parts)?.params ?? [])
     .flatMap(({ name, kind, value }): Problem[] => {
@@ -145,8 +153,8 @@ function unfitParams(parts: ControlSources): readonly Problem[] {
 const forkShownMs = 7 * 24 * 60 * 60_000;
 
 /**
- * Evidence of a fork is stored for ever. The problem disappears when the grove has published a newer version and
- * some time has passed.
+ * Evidence of a fork is stored for ever. The problem disappears when the grove has published a newer version
+ * and some time has passed.
  */
 function isForkFresh(
   evidence: readonly ForkEvidence[],

@@ -1,4 +1,7 @@
-/** Keys that lead or could lead against the operator's will, and the recovery key that ends them, for `grove status` and the page. */
+/**
+ * Keys that lead or could lead against the operator's will, and the recovery key that ends them, for
+ * `grove status` and the page.
+ */
 
 import { recoveryKeyPlaceNote, removedLeaderNote } from '../../../actors/index.ts';
 import {

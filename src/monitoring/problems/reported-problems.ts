@@ -1,4 +1,7 @@
-/** What the reports of members show beside their state: problems of their machines, secrets that a program lacks, copied keys, replaced machines that still run, and full hubs. */
+/**
+ * What the reports of members show beside their state: problems of their machines, secrets that a program
+ * lacks, copied keys, replaced machines that still run, and full hubs.
+ */
 
 import { returnedMachines } from '../../../actors/index.ts';
 import { currentPayload, knownReports, memberName, type Problem } from '../../node/operator/index.ts';
@@ -34,7 +37,10 @@ export function reportedProblems(parts: ControlSources, missing: readonly Proble
   ];
 }
 
-/** One problem for each secret that this node's program watches in vain. The leader has one for the other members too. */
+/**
+ * One problem for each secret that this node's program watches in vain. The leader has one for the other
+ * members too.
+ */
 function secretsForOthers(parts: ControlSources): readonly Problem[] {
   const { system, ownFingerprint } = parts;
   const payload = currentPayload(parts);
@@ -105,7 +111,9 @@ function identityConflicts(parts: ControlSources): readonly Problem[] {
 }
 
 // g[impl report.returned]
-/** One problem for each replaced machine that this node has refused, or on the leader, that any member has. */
+/**
+ * One problem for each replaced machine that this node has refused, or on the leader, that any member has.
+ */
 function replacedMachines(parts: ControlSources): readonly Problem[] {
   const { system, clock, ownFingerprint } = parts;
   const reports = system.membership?.role === 'leader' ? [...knownReports(parts).known] : [];

@@ -76,7 +76,10 @@ export function storageProblems(parts: ControlSources, ownHealing: () => Healing
 }
 
 // g[impl healing.leader]
-/** A restore loses a leader's newest versions, so it is advised only after a check of the database has failed too. */
+/**
+ * A restore loses a leader's newest versions, so it is advised only after a check of the database has failed
+ * too.
+ */
 export function damageProblems({ system, store }: ControlSources): readonly Problem[] {
   const { damage, isUnchecked } = store.care.condition();
   if (damage === null) return [];

@@ -1,4 +1,7 @@
-/** Notices that a restored leader refuses nodes which its backup does not list: they may be members that joined later. */
+/**
+ * Notices that a restored leader refuses nodes which its backup does not list: they may be members that
+ * joined later.
+ */
 import type { Problem } from '../../node/operator/index.ts';
 import type { Clock, GroveStore, LinkTransport } from '../../node/ports/index.ts';
 import {
@@ -59,7 +62,8 @@ export class UnlistedMembers {
 
   #note(fingerprint: string, address: string): void {
     if (this.#restoredMs === null || this.#clock.now() - this.#restoredMs > afterRestoreMs) return;
-    // The first dial is over QUIC, from the port on which the peer listens. A later one over TCP comes from any port.
+    // The first dial is over QUIC, from the port on which the peer listens. A later one over TCP comes from
+    // any port.
     const known = this.#strangers.get(fingerprint)?.address;
     const hostOf = (text: string) => text.slice(0, text.lastIndexOf(':'));
     const isSameHost = known !== undefined && hostOf(known) === hostOf(address);

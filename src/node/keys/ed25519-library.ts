@@ -1,4 +1,7 @@
-/** What the signer needs of a native Ed25519 library. The signer checks the form of keys and signatures before each call. */
+/**
+ * What the signer needs of a native Ed25519 library. The signer checks the form of keys and signatures before
+ * each call.
+ */
 import type { KeyObject } from 'node:crypto';
 
 type SignWithKey = (message: Uint8Array) => Buffer;

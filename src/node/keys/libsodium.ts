@@ -1,4 +1,7 @@
-/** Ed25519 of libsodium, from the optional package `sodium-native`. Every payload waits for a verification on each hop. */
+/**
+ * Ed25519 of libsodium, from the optional package `sodium-native`. Every payload waits for a verification on
+ * each hop.
+ */
 import { createRequire } from 'node:module';
 import { decodeHex, refuseOlderNode } from '../protocol/index.ts';
 import type { Result } from '../protocol/types.ts';

@@ -1,6 +1,7 @@
 /**
- * The signer of the daemon and of the simulation. It verifies with libsodium or OpenSSL. The two libraries refuse
- * different invalid keys, so the protocol's own checks come first. A test compares both with the plain implementation.
+ * The signer of the daemon and of the simulation. It verifies with libsodium or OpenSSL. The two libraries
+ * refuse different invalid keys, so the protocol's own checks come first. A test compares both with the plain
+ * implementation.
  */
 import { hash, type KeyObject } from 'node:crypto';
 import type { Signer } from '../ports/signer.ts';
@@ -29,7 +30,10 @@ interface KeyPair {
 /** Parsed public keys kept, enough for the reports of all members of a large grove. */
 const parsedKeysMax = 2_048;
 
-/** Hashing is most of the work on a version above the default size. OpenSSL hashes it fastest, and does not copy it. */
+/**
+ * Hashing is most of the work on a version above the default size. OpenSSL hashes it fastest, and does not
+ * copy it.
+ */
 const isLong = (message: Uint8Array) => message.length > payloadBytesMax;
 
 /** Verifies signatures of any node. */

@@ -1,4 +1,7 @@
-/** What follows every revocation, also one by `--replace`: the ways by which the machine could come back are closed or named. */
+/**
+ * What follows every revocation, also one by `--replace`: the ways by which the machine could come back are
+ * closed or named.
+ */
 
 import type { Named } from '../../support/text/index.ts';
 import { noteFields, say, step, type Wording } from '../protocol/index.ts';

@@ -1,4 +1,6 @@
-/** One whole message over one half of a stream: how a request or an answer is read to its end, and written. */
+/**
+ * One whole message over one half of a stream: how a request or an answer is read to its end, and written.
+ */
 import { closeCodes } from '../protocol/index.ts';
 import type { Result } from '../protocol/types.ts';
 import { ByteQueue } from '../transport/index.ts';
@@ -15,8 +17,8 @@ export interface BodyOptions {
 }
 
 /**
- * Opens `stream`. After `received` has settled, whatever else arrives is thrown away, so that the answer to an
- * oversized request still reaches a client that is busy sending it.
+ * Opens `stream`. After `received` has settled, whatever else arrives is thrown away, so that the answer to
+ * an oversized request still reaches a client that is busy sending it.
  */
 export class Body {
   /** All bytes that the other side sent, or the reason why some are missing. */

@@ -1,4 +1,7 @@
-/** How a method asks the node for a change of the grove: the options of every publish, and the fields of its answer. */
+/**
+ * How a method asks the node for a change of the grove: the options of every publish, and the fields of its
+ * answer.
+ */
 
 import { setTimeout } from 'node:timers/promises';
 import { copyNote } from '../../../actors/index.ts';
@@ -15,7 +18,10 @@ import type { GroveCommand, PublishableChange, ServedNode } from './served-node.
 export type Caller<Node extends ServedNode = ServedNode> = Pick<MethodCall<Node>, 'node' | 'actor'> &
   Partial<Pick<MethodCall, 'role' | 'key' | 'keys' | 'enrolment'>>;
 
-/** The fields with which the node's actors settle a command. They arrive as plain JSON, and get the contract's types here. */
+/**
+ * The fields with which the node's actors settle a command. They arrive as plain JSON, and get the contract's
+ * types here.
+ */
 type Settled = Joined &
   Dismissed &
   MemberListChanged & { readonly withdrawn: boolean; readonly unchanged?: boolean };
@@ -37,7 +43,10 @@ export type ChangeOptions = Accepting & {
   readonly message?: string | undefined;
 };
 
-/** `checked`: the objections of the caller's own checks. `secretValues`: in the order of the change's `secrets`. */
+/**
+ * `checked`: the objections of the caller's own checks. `secretValues`: in the order of the change's
+ * `secrets`.
+ */
 export async function change<Field extends string>(
   call: Caller,
   wanted: PublishableChange,
@@ -73,7 +82,10 @@ export async function change<Field extends string>(
 }
 
 // g[impl leader.copied]
-/** A change may wait while a copied leader catches up, which suspends its key or ends its token. So it is tried on the copy's version first. */
+/**
+ * A change may wait while a copied leader catches up, which suspends its key or ends its token. So it is
+ * tried on the copy's version first.
+ */
 export async function unlessOutdated<Value>(
   { store, system }: ServedNode,
   command: Extract<GroveCommand, { type: 'change' }>,
@@ -104,7 +116,10 @@ function withdrawsGrant({ node }: Caller, wanted: Change): boolean {
 }
 
 // i[impl guards.listed]
-/** A change that one of `objections` stops never reaches the publisher, so its refusal also lists what the publisher would object. */
+/**
+ * A change that one of `objections` stops never reaches the publisher, so its refusal also lists what the
+ * publisher would object.
+ */
 async function refuseGuarded(
   { node }: Caller,
   wanted: Change,
@@ -120,7 +135,9 @@ async function refuseGuarded(
   ]);
 }
 
-/** Answers with the named fields only: what a method returns is fixed, what a node tells its surface is not. */
+/**
+ * Answers with the named fields only: what a method returns is fixed, what a node tells its surface is not.
+ */
 export async function execute<Field extends string>(
   call: Caller,
   command: GroveCommand,
@@ -149,7 +166,10 @@ export function namingTheLeader<Outcome extends Result<unknown, Refusal>>(
 
 const membersPerTurnMax = 500;
 
-/** In a large grove, the work for a request and the making of its answer each take tens of milliseconds, so links and timers get a turn in between. */
+/**
+ * In a large grove, the work for a request and the making of its answer each take tens of milliseconds, so
+ * links and timers get a turn in between.
+ */
 export async function pauseAfter(judged: readonly unknown[]): Promise<void> {
   if (judged.length > membersPerTurnMax) await setTimeout();
 }

@@ -1,4 +1,6 @@
-/** The client of the operator interface, used by the command line, the page's server, the demo and the tests. */
+/**
+ * The client of the operator interface, used by the command line, the page's server, the demo and the tests.
+ */
 
 import type { LinkClosed } from '../ports/transport.ts';
 import {
@@ -29,7 +31,10 @@ export interface OperatorClient {
   readonly address: string;
   /** The node's release, once a result has named it. */
   release(): string | null;
-  /** One request. The node's own `error` comes back as the reason; throws `OperatorError` when there is no answer at all. */
+  /**
+   * One request. The node's own `error` comes back as the reason; throws `OperatorError` when there is no
+   * answer at all.
+   */
   request(
     method: string,
     params?: { readonly [key: string]: Json },
@@ -84,7 +89,10 @@ type Connected = Omit<ConnectOptions, 'fingerprint'>;
 
 /** A join tries several addresses and may take this long. */
 const answerTimeoutMsDefault = 90_000;
-/** Most commands begin with one of these methods. They change nothing, so their own answer can tell the node's release. */
+/**
+ * Most commands begin with one of these methods. They change nothing, so their own answer can tell the node's
+ * release.
+ */
 const firstReads = [
   '/server/ping',
   '/server/status',
@@ -94,7 +102,10 @@ const firstReads = [
   '/grove/members',
 ];
 
-/** Connects over an endpoint the caller keeps. Throws `OperatorError`. The node accepted the key once it has answered. */
+/**
+ * Connects over an endpoint the caller keeps. Throws `OperatorError`. The node accepted the key once it has
+ * answered.
+ */
 export function connectOver(options: ConnectOptions | ConnectToAnyOptions): Promise<OperatorClient> {
   const { endpoint, address, fingerprint } = options;
   return new Promise((resolve, reject) => {
@@ -212,7 +223,10 @@ function clientOn(connection: Connection, options: Connected): OperatorClient {
 }
 
 // i[impl guards.older-node]
-/** A node refuses the code of a guard that its release lacks, and so has nothing to lift. Null for any other refusal, such as a mistyped code. */
+/**
+ * A node refuses the code of a guard that its release lacks, and so has nothing to lift. Null for any other
+ * refusal, such as a mistyped code.
+ */
 function withoutNewerGuard(params: Json, refusedField: Json | undefined): { [key: string]: Json } | null {
   if (!isObject(params) || !Array.isArray(params.accept)) return null;
   const { accept, ...others } = params;
@@ -223,7 +237,10 @@ function withoutNewerGuard(params: Json, refusedField: Json | undefined): { [key
   return isKnown(code) ? { ...others, accept: accept.filter((other) => other !== code) } : null;
 }
 
-/** Only the previous release works beside this one. An older leader would pass changes that this one's guards refuse. */
+/**
+ * Only the previous release works beside this one. An older leader would pass changes that this one's guards
+ * refuse.
+ */
 function isTooOld(release: string | null): boolean {
   const [major, minor = 0] = (release ?? '0').split('.').map(Number);
   return major === 0 && minor < 15;
@@ -279,7 +296,10 @@ async function requestOn(
 
 const streamPollMs = 10;
 
-/** After a burst of requests, a connection has to wait for further streams. Nothing is sent yet, so no failure is `lost`. */
+/**
+ * After a burst of requests, a connection has to wait for further streams. Nothing is sent yet, so no failure
+ * is `lost`.
+ */
 async function laterStream(connection: Connection, deadlineMs: number, options: Sending): Promise<Stream> {
   const { timers = backgroundTimers, signal } = options;
   const pause = () => new Promise<void>((later) => timers.setTimeout(later, streamPollMs));
@@ -308,7 +328,10 @@ async function lateReason(options: Sending): Promise<OperatorError> {
 }
 
 // i[impl client.answers]
-/** Checks the form of an answer, even though the node is authenticated. `onResult` gets what a result says of the node. */
+/**
+ * Checks the form of an answer, even though the node is authenticated. `onResult` gets what a result says of
+ * the node.
+ */
 export function parseAnswer(
   bytes: Uint8Array,
   onResult?: (release: string | null, acceptsGzip: boolean) => void,

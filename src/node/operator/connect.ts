@@ -1,4 +1,7 @@
-/** Connecting from outside a node: an endpoint of one's own for one connection, and the probe of a node not met before. */
+/**
+ * Connecting from outside a node: an endpoint of one's own for one connection, and the probe of a node not
+ * met before.
+ */
 
 import { ownInterfaces } from '../../support/files/index.ts';
 import { parseAddress } from '../protocol/index.ts';
@@ -44,8 +47,8 @@ export async function connectOperator(options: ConnectOperatorOptions): Promise<
 
 // i[impl hosts.probe]
 /**
- * The fingerprint of whoever answers at `address`, learned with a key that is used for nothing else, so that a
- * stranger learns nothing about the user. Throws `OperatorError`.
+ * The fingerprint of whoever answers at `address`, learned with a key that is used for nothing else, so that
+ * a stranger learns nothing about the user. Throws `OperatorError`.
  */
 export async function probeFingerprint(address: string, timeoutMs?: number): Promise<string> {
   const endpoint = await createEndpoint({
@@ -64,8 +67,8 @@ export async function probeFingerprint(address: string, timeoutMs?: number): Pro
 }
 
 /**
- * The local address for a dial: any port of an address that can reach `address`. A host name is dialled from both
- * address families where the machine has both. The dial itself reports an invalid address.
+ * The local address for a dial: any port of an address that can reach `address`. A host name is dialled from
+ * both address families where the machine has both. The dial itself reports an invalid address.
  */
 function sourcesFor(address: string): readonly string[] {
   const target = parseAddress(address);

@@ -28,8 +28,8 @@ export type Environment = { readonly [name: string]: string | undefined };
 
 // i[impl local.directory]
 /**
- * `$SEEDLING_DATA_DIR`; otherwise `/var/lib/seedling` for root and a directory below the home directory for other
- * users.
+ * `$SEEDLING_DATA_DIR`; otherwise `/var/lib/seedling` for root and a directory below the home directory for
+ * other users.
  */
 export function defaultDataDirectory(environment: Environment, userId: number | undefined): string {
   // A file of variables that Windows saved leaves a carriage return at the end of each.
@@ -42,7 +42,10 @@ export function defaultDataDirectory(environment: Environment, userId: number | 
   );
 }
 
-/** `$XDG_STATE_HOME/seedling`: the user's own key and known hosts. Throws `OperatorError` without a home; `remedy` ends its message. */
+/**
+ * `$XDG_STATE_HOME/seedling`: the user's own key and known hosts. Throws `OperatorError` without a home;
+ * `remedy` ends its message.
+ */
 export function userStateDirectory(
   environment: Environment,
   remedy = 'for its key and known hosts: set XDG_STATE_HOME or HOME to a directory that it can write',
@@ -100,7 +103,9 @@ function dialableHere(text: string): string | null {
   return address.family === 6 && hasIpv6() ? `[::1]:${address.port}` : `127.0.0.1:${address.port}`;
 }
 
-/** Where IPv6 is switched off, `::1` is missing. A socket can still listen on `[::]` there, and serves IPv4. */
+/**
+ * Where IPv6 is switched off, `::1` is missing. A socket can still listen on `[::]` there, and serves IPv4.
+ */
 export function hasIpv6(): boolean {
   return Object.values(ownInterfaces()).some((all) => all?.some(({ address }) => address === '::1'));
 }

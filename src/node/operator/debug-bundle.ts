@@ -1,6 +1,6 @@
 /**
- * The archive for a bug report, made of a node's answers: how the node stands, and no values of params. `seedling-ctl debug bundle` and
- * the page write the same.
+ * The archive for a bug report, made of a node's answers: how the node stands, and no values of params.
+ * `seedling-ctl debug bundle` and the page write the same.
  */
 
 import { gzipSync } from 'node:zlib';
@@ -95,8 +95,9 @@ function withoutValues({ seq, created_at, received_at, actor = null, changes }: 
 }
 
 /**
- * Estimates the offset between this node's clock and the leader's: a payload's arrival time minus its date. The smallest
- * difference is the best estimate, because every difference also contains the payload's travel time.
+ * Estimates the offset between this node's clock and the leader's: a payload's arrival time minus its date.
+ * The smallest difference is the best estimate, because every difference also contains the payload's travel
+ * time.
  */
 function leaderClock(history: readonly Version[]): Fields {
   const seconds = history.map(

@@ -1,8 +1,8 @@
 /**
- * An upgrade that fails puts back the data that it saved before, and so would take back whatever the node has acknowledged since:
- * a revocation, a withdrawn token, a recovery key. So the upgrade keeps a file in the data directory for as long as it may go back,
- * and the node accepts no change while that file is there. The time in the file is only for the operator: an upgrade that overruns
- * it can still go back.
+ * An upgrade that fails puts back the data that it saved before, and so would take back whatever the node has
+ * acknowledged since: a revocation, a withdrawn token, a recovery key. So the upgrade keeps a file in the
+ * data directory for as long as it may go back, and the node accepts no change while that file is there. The
+ * time in the file is only for the operator: an upgrade that overruns it can still go back.
  */
 import { existsSync, lstatSync } from 'node:fs';
 import { join } from 'node:path';

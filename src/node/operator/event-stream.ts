@@ -66,7 +66,9 @@ export function streamEvents(
 }
 
 // i[impl events.gap]
-/** An event with its data beside its fixed fields, or the gap that says which events the reader will not get. */
+/**
+ * An event with its data beside its fixed fields, or the gap that says which events the reader will not get.
+ */
 function eventLine(delivery: Exclude<EventDelivery, { kind: 'caught-up' }>): Uint8Array {
   if (delivery.kind === 'gap') return line({ type: 'gap', from: delivery.from, to: delivery.to });
   const { id, type, timestamp, actor: asked, data } = delivery.event;

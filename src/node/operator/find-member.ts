@@ -17,8 +17,8 @@ export function findMember(node: NodeView, text: string): Result<Named, Refusal>
 
 // i[impl grove.invite-revoked]
 /**
- * Finds a member that was revoked within the last day, whose whole fingerprint no list shows any more. A label means the member
- * that had it last, and not one that this member had replaced.
+ * Finds a member that was revoked within the last day, whose whole fingerprint no list shows any more. A
+ * label means the member that had it last, and not one that this member had replaced.
  */
 export function findRevoked(node: ServedNode, text: string): Result<Named, Refusal> {
   const revoked = node.memberStates().filter(({ state }) => state === 'revoked');
@@ -31,7 +31,10 @@ function isSameLabel(one: Named, other: Named): boolean {
   return one.label.toLowerCase() === other.label.toLowerCase();
 }
 
-/** The former label of a renamed member is left out: a file that still has it would take that member out of its groups. */
+/**
+ * The former label of a renamed member is left out: a file that still has it would take that member out of
+ * its groups.
+ */
 export async function revokedNames(parts: NodeView): Promise<readonly string[]> {
   const present = new Set(currentPayload(parts)?.members.map(({ fp }) => fp));
   const lastHolders = new Map<string, string>();

@@ -1,4 +1,7 @@
-/** Finds a member or a key by the name that an operator typed. The command line loads this file too, so it needs no schema. */
+/**
+ * Finds a member or a key by the name that an operator typed. The command line loads this file too, so it
+ * needs no schema.
+ */
 
 import { findByName, type Named } from '../../support/text/index.ts';
 import { printable, refuse, refuseField } from '../protocol/index.ts';

@@ -30,7 +30,10 @@ const retryMs = 500;
 /** Errors that a client sees while the node restarts. The node's address file is missing during a restart. */
 const passing: readonly OperatorFailure[] = ['unreachable', 'lost', 'local_files'];
 
-/** Each new connection resumes after the last event. Null when the events or the signal have ended it. Throws if the node stays away. */
+/**
+ * Each new connection resumes after the last event. Null when the events or the signal have ended it. Throws
+ * if the node stays away.
+ */
 export async function followEvents(first: OperatorClient, following: Following): Promise<Refused | null> {
   const { follow, signal } = following;
   let { since } = following;

@@ -62,7 +62,9 @@ export function knownLinks({ system }: View) {
   return treeStateOf(system.supervisor.system) ?? { links: [] };
 }
 
-/** The newest report of each member, and members that this node lost. Their times are by the monotonic clock. */
+/**
+ * The newest report of each member, and members that this node lost. Their times are by the monotonic clock.
+ */
 export function knownReports({ system }: View): Pick<RelayState, 'known' | 'lost'> {
   return relayStateOf(system.supervisor.system) ?? { known: ByFingerprint.of([]), lost: [] };
 }
@@ -125,7 +127,10 @@ export function futurePayload({ store }: Pick<NodeView, 'store'>): ParkedPayload
   return waiting.toSorted((left, right) => right.seq - left.seq)[0] ?? null;
 }
 
-/** The problem of a node that has given up, or null while it works. It reads no database, because the node may have given up over that. */
+/**
+ * The problem of a node that has given up, or null while it works. It reads no database, because the node may
+ * have given up over that.
+ */
 export function nodeFailed({ supervisor }: GroveSystem): Problem | null {
   const snapshot = supervisor.getSnapshot();
   const failure = failureOf(snapshot);

@@ -1,10 +1,16 @@
-/** Which requests and answers of the operator interface travel as gzip. All others stay plain, because a compressed size can betray a secret. */
+/**
+ * Which requests and answers of the operator interface travel as gzip. All others stay plain, because a
+ * compressed size can betray a secret.
+ */
 import { promisify } from 'node:util';
 import { constants, gunzipSync, gzip, gzipSync } from 'node:zlib';
 
 /** Their answers list members for a wait, or hashes for an upload. */
 const listingMethods = ['/grove/rollout', '/grove/rollout/change', '/grove/trial', '/grove/sources/begin'];
-/** They carry base64 of bytes that are sealed or packed. Huffman coding undoes the base64, and a search for repeats would find none. */
+/**
+ * They carry base64 of bytes that are sealed or packed. Huffman coding undoes the base64, and a search for
+ * repeats would find none.
+ */
 const bulkMethods = ['/grove/sources/put', '/grove/run/pass'];
 const bulkCoder = { strategy: constants.Z_HUFFMAN_ONLY };
 /** A shorter text fits in one packet. */
@@ -28,7 +34,10 @@ export async function packAnswer(method: string, text: Uint8Array): Promise<Uint
   return bulkMethods.includes(method) ? gzipSync(text, bulkCoder) : promisify(gzip)(text);
 }
 
-/** Returns plain text as it is. Throws for damaged gzip, and a `RangeError` as soon as the text exceeds `bytesMax`. */
+/**
+ * Returns plain text as it is. Throws for damaged gzip, and a `RangeError` as soon as the text exceeds
+ * `bytesMax`.
+ */
 export function unpackBody(bytes: Uint8Array, bytesMax: number): Uint8Array {
   return bytes[0] === gzipFirstByte ? gunzipSync(bytes, { maxOutputLength: bytesMax }) : bytes;
 }

@@ -1,6 +1,6 @@
 /**
- * Caches what status, rollout and history derive from stored payloads. Reading one payload of a large grove takes ten milliseconds,
- * and an open page asks about a hundred of them every five seconds.
+ * Caches what status, rollout and history derive from stored payloads. Reading one payload of a large grove
+ * takes ten milliseconds, and an open page asks about a hundred of them every five seconds.
  */
 
 import type { GroveStore, SetAsideHead, StoredVersion, VersionHead } from '../ports/index.ts';
@@ -40,8 +40,8 @@ export function cacheKeyOf(heads: readonly VersionHead[]): string {
 
 // i[impl grove.history-cached]
 /**
- * Returns a function for one walk down the history. It gives the entry of the newest version before a number, or null at the end.
- * `entryOf` compares a version with the previous one.
+ * Returns a function for one walk down the history. It gives the entry of the newest version before a number,
+ * or null at the end. `entryOf` compares a version with the previous one.
  */
 export function entryReader(
   store: GroveStore,
@@ -67,7 +67,10 @@ export function entryReader(
   };
 }
 
-/** The entry of a set-aside version; null when it is damaged. `next` is the version that was set aside before it. */
+/**
+ * The entry of a set-aside version; null when it is damaged. `next` is the version that was set aside before
+ * it.
+ */
 export function setAsideEntry(
   store: GroveStore,
   { seq, hash, untilSeq }: SetAsideHead,
@@ -87,7 +90,10 @@ export function setAsideEntry(
   return entry;
 }
 
-/** The newest stored version that a set-aside one can build on. A new leader's versions may have lower numbers, and are not among them. */
+/**
+ * The newest stored version that a set-aside one can build on. A new leader's versions may have lower
+ * numbers, and are not among them.
+ */
 function versionBelow(store: GroveStore, { version }: StoredVersion): StoredVersion | null {
   const before = (beforeSeq: number) => store.history({ limit: 1, beforeSeq })[0] ?? null;
   let below = before(version.seq);
@@ -96,7 +102,10 @@ function versionBelow(store: GroveStore, { version }: StoredVersion): StoredVers
   return below;
 }
 
-/** Most versions keep the members. With one list for both versions, the list is validated once and not compared again. */
+/**
+ * Most versions keep the members. With one list for both versions, the list is validated once and not
+ * compared again.
+ */
 function sharingMembers(version: StoredVersion | null, neighbour: StoredVersion): StoredVersion | null {
   if (version === null) return null;
   const [ours, theirs] = [membersOf(version), membersOf(neighbour)];

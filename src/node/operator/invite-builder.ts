@@ -24,8 +24,9 @@ const earlyMembersMax = 3;
 
 // i[impl grove.invite] g[impl enrolment.reachable]
 /**
- * In this order: the node's public addresses, linked members that a dial has reached (at a public address first), its private
- * addresses, other linked members, and reached members without a link. Members behind NAT and the `invited` one are left out.
+ * In this order: the node's public addresses, linked members that a dial has reached (at a public address
+ * first), its private addresses, other linked members, and reached members without a link. Members behind NAT
+ * and the `invited` one are left out.
  */
 export function buildInvite(
   parts: { readonly node: ServedNode; dialableAddresses(): readonly string[] },
@@ -82,7 +83,10 @@ export function canBeDialled({ reached_at, given_at }: Pick<PeerStatus, 'reached
   return reached_at !== undefined || given_at !== undefined;
 }
 
-/** The member's best IP address, the best one of the other IP version for a site that has only that, and its name. */
+/**
+ * The member's best IP address, the best one of the other IP version for a site that has only that, and its
+ * name.
+ */
 function addressesOf(peer: PeerStatus): readonly string[] {
   const known = [peer.reached_at, peer.given_at, ...peer.addresses].filter(
     (address) => address !== undefined,
@@ -96,7 +100,10 @@ function addressesOf(peer: PeerStatus): readonly string[] {
 }
 
 // g[impl enrolment.reachable]
-/** On the leader. A hub that was invited with `--at` and dialled the leader first is linked, and so no dial ever reaches it. */
+/**
+ * On the leader. A hub that was invited with `--at` and dialled the leader first is linked, and so no dial
+ * ever reaches it.
+ */
 export function givenAddressOf(row: BookRow | undefined): Pick<PeerStatus, 'given_at'> {
   if (row === undefined || row.lastConnectedAt === null) return {};
   const given = row.addresses.flatMap(({ address, source }) => (source === 'configured' ? [address] : []));

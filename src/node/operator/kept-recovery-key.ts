@@ -1,6 +1,7 @@
 /**
- * The recovery key that a node makes by itself. Whoever leads a grove without one can name it, once and for good, so the grove must have
- * its key before a second key can lead. It waits in the data directory until the operator moves it out.
+ * The recovery key that a node makes by itself. Whoever leads a grove without one can name it, once and for
+ * good, so the grove must have its key before a second key can lead. It waits in the data directory until the
+ * operator moves it out.
  */
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
@@ -27,7 +28,10 @@ import { currentPayload } from './grove-view.ts';
 import type { NodeView } from './node-view.ts';
 
 // g[impl terms.key-before-grant]
-/** The change, with a recovery key if it lets a second key lead a grove without one. The key is on the disk before a payload names it. */
+/**
+ * The change, with a recovery key if it lets a second key lead a grove without one. The key is on the disk
+ * before a payload names it.
+ */
 export function withRecoveryKey(parts: NodeView, change: Change): Result<Change, Refusal> {
   if (change.kind !== 'hand-over' && !(change.kind === 'standby' && change.add))
     return { ok: true, value: change };
@@ -74,8 +78,8 @@ const auditLinesRead = 1_000;
 
 // g[impl terms.key-place]
 /**
- * At the start: earlier releases kept no note of the key's place. A maker that no longer has the file has moved it out, unless it
- * came back from a backup, which lacked the file.
+ * At the start: earlier releases kept no note of the key's place. A maker that no longer has the file has
+ * moved it out, unless it came back from a backup, which lacked the file.
  */
 export function noteEarlierKeyPlace(
   parts: NodeView,
@@ -100,7 +104,10 @@ function noteKeyPlaceOnce(parts: NodeView): void {
   parts.system.reportFacts();
 }
 
-/** Null unless the data directory has the key that the payload in force names. The seed must reach no event or log. */
+/**
+ * Null unless the data directory has the key that the payload in force names. The seed must reach no event or
+ * log.
+ */
 export function keptRecoveryKey(parts: NodeView): { readonly path: string; readonly seed: string } | null {
   const payload = currentPayload(parts);
   const path = payload?.recovery_key === undefined ? null : pathOf(parts, payload);

@@ -1,8 +1,9 @@
 /**
- * What an operator's key leaves behind: the tokens that it made and the keys that it authorised, which work on without it.
+ * What an operator's key leaves behind: the tokens that it made and the keys that it authorised, which work
+ * on without it.
  *
- * The node stores only who made what. A legacy is derived from that, so it is found however its key went, also by an edit of
- * `authorized_keys`, and it ends by itself when its last token expires.
+ * The node stores only who made what. A legacy is derived from that, so it is found however its key went,
+ * also by an edit of `authorized_keys`, and it ends by itself when its last token expires.
  */
 
 import type { Named } from '../../support/text/index.ts';
@@ -20,7 +21,10 @@ interface Sources {
 }
 
 // i[impl keys.legacy]
-/** `made`: the fingerprint of a key, or the id of a token. The local key is never revoked, so it needs no record. */
+/**
+ * `made`: the fingerprint of a key, or the id of a token. The local key is never revoked, so it needs no
+ * record.
+ */
 export function noteMade(call: MethodCall, made: string): void {
   const { keys, key = '' } = call;
   const maker = keys.find(key);
@@ -69,7 +73,10 @@ export function hasAny({ keys, tokens }: KeyLegacy): boolean {
   return keys.length + tokens.length > 0;
 }
 
-/** Accepts the legacy of the revoked key whose fingerprint begins so, and returns that key. Null if there is none. */
+/**
+ * Accepts the legacy of the revoked key whose fingerprint begins so, and returns that key. Null if there is
+ * none.
+ */
 export function dismissLegacy(call: MethodCall, digits: string): Named | null {
   const key = revokedWithLegacy(call).find(({ fingerprint }) => fingerprint.startsWith(digits));
   if (key === undefined) return null;

@@ -17,7 +17,9 @@ export interface LineProblem {
 }
 
 // i[impl keys.bad-line]
-/** What a file holds. Bad lines are left out and named; the others count, also in a file of another encoding. */
+/**
+ * What a file holds. Bad lines are left out and named; the others count, also in a file of another encoding.
+ */
 export function parseKeysFile(bytes: Uint8Array): {
   readonly keys: readonly KeyLine[];
   readonly problems: readonly LineProblem[];
@@ -70,7 +72,9 @@ export function withoutKey(bytes: Uint8Array, fingerprint: string): Uint8Array {
   });
 }
 
-/** The file's bytes, null when there is no file. Throws when the file is unreadable or writable by everybody. */
+/**
+ * The file's bytes, null when there is no file. Throws when the file is unreadable or writable by everybody.
+ */
 export function readKeysFile(path: string): Uint8Array | null {
   let descriptor: number;
   try {

@@ -1,6 +1,7 @@
 /**
- * Notices changes of the keys file. Usually the directory is watched, because editors replace files by renaming. But each
- * write of the database in that directory then wakes the node, so after many writes only the file is watched for a while.
+ * Notices changes of the keys file. Usually the directory is watched, because editors replace files by
+ * renaming. But each write of the database in that directory then wakes the node, so after many writes only
+ * the file is watched for a while.
  */
 import { type FSWatcher, lstatSync, watch } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -27,7 +28,10 @@ export class KeysWatch {
   /** `absence`: the file does not exist, and `hasAppeared` looks for it. */
   #watched: 'directory' | 'file' | 'absence' = 'directory';
   #otherChanges = 0;
-  /** The file's stamp when it was last reported. A watcher that is closed drops the events that it has not delivered. */
+  /**
+   * The file's stamp when it was last reported. A watcher that is closed drops the events that it has not
+   * delivered.
+   */
   #stamp: string;
   #settling: unknown;
   #widening: unknown;
@@ -112,7 +116,9 @@ export class KeysWatch {
   }
 }
 
-/** `other`: only the directory shows changes, for example of a symbolic link. The stamp changes with the file. */
+/**
+ * `other`: only the directory shows changes, for example of a symbolic link. The stamp changes with the file.
+ */
 function look(path: string): { readonly kind: 'file' | 'absence' | 'other'; readonly stamp: string } {
   try {
     const found = lstatSync(path, { throwIfNoEntry: false });

@@ -21,7 +21,10 @@ export function openKnownHosts(path: string) {
       }
       return null;
     },
-    /** Remembers it durably, in place of what was remembered for the address. Throws `OperatorError`, as `find` does. */
+    /**
+     * Remembers it durably, in place of what was remembered for the address. Throws `OperatorError`, as
+     * `find` does.
+     */
     remember(address: string, fingerprint: string): void {
       const isOld = (line: string) => partsOf(line).host === address;
       write(path, editLines(read(path), isOld, [`${address} ${fingerprint}`]));

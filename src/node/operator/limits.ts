@@ -36,7 +36,9 @@ export const operatorKeysMax = 1_000;
 export const keysFileBytesMax = 262_144;
 /** Bytes handed to a stream in one piece. */
 export const writeChunkBytesMax = 16_384;
-/** Entries of one list in a change of params: more than the values of all levels that a payload has room for. */
+/**
+ * Entries of one list in a change of params: more than the values of all levels that a payload has room for.
+ */
 export const applyChangesMax = scaledBound(8_192, capacityBytesMax);
 /** Groups that one invite or one token names. */
 export const newcomerGroupsMax = 16;

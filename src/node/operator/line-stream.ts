@@ -1,4 +1,7 @@
-/** Lines of text in both directions over one bidirectional stream. It carries the feed of a page between a node and its client. */
+/**
+ * Lines of text in both directions over one bidirectional stream. It carries the feed of a page between a
+ * node and its client.
+ */
 import { closeCodes } from '../protocol/index.ts';
 import { ByteQueue } from '../transport/index.ts';
 import type { Stream } from '../transport/types.ts';
@@ -7,7 +10,10 @@ import { writeChunkBytesMax } from './limits.ts';
 export interface LineHandler {
   /** A longer line closes the stream. */
   readonly lineBytesMax: number;
-  /** Receives each line without the newline. False stops the reading until `resume`; lines that have arrived are still delivered. */
+  /**
+   * Receives each line without the newline. False stops the reading until `resume`; lines that have arrived
+   * are still delivered.
+   */
   line(bytes: Uint8Array): boolean;
   /** Called once, whichever side closed the stream. */
   closed(): void;
@@ -58,7 +64,10 @@ export class LineStream {
     if (!this.#isClosed) this.#stream.resume();
   }
 
-  /** Drops unsent lines. Idempotent. As on a WebSocket, the handler is called later, so that its own code can close the stream. */
+  /**
+   * Drops unsent lines. Idempotent. As on a WebSocket, the handler is called later, so that its own code can
+   * close the stream.
+   */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;

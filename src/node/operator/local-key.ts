@@ -1,6 +1,7 @@
 /**
- * The key of the local command line: `local.key` in the data directory. The daemon creates and authorises it, and
- * only the daemon's user can read it. Users who can read the data directory can therefore operate the node.
+ * The key of the local command line: `local.key` in the data directory. The daemon creates and authorises it,
+ * and only the daemon's user can read it. Users who can read the data directory can therefore operate the
+ * node.
  */
 import { accessSync, constants, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -10,7 +11,10 @@ import { type Environment, localKeyFileName, unreadable, userStateDirectory } fr
 import { OperatorError } from './operator-error.ts';
 
 // i[impl local.key] g[impl healing.made-again]
-/** For the daemon, at every start: makes the key when it is missing or damaged. Returns the fingerprint to authorise. Throws `IdentityError`. */
+/**
+ * For the daemon, at every start: makes the key when it is missing or damaged. Returns the fingerprint to
+ * authorise. Throws `IdentityError`.
+ */
 export function ensureLocalOperatorKey(dataDirectory: string): string {
   const path = join(dataDirectory, localKeyFileName);
   try {
@@ -23,7 +27,8 @@ export function ensureLocalOperatorKey(dataDirectory: string): string {
 }
 
 /**
- * Reads the key for the command line. Never creates a key, because the running node would refuse it. Throws `OperatorError`.
+ * Reads the key for the command line. Never creates a key, because the running node would refuse it. Throws
+ * `OperatorError`.
  */
 export function readLocalOperatorKey(dataDirectory: string): Identity {
   const path = join(dataDirectory, localKeyFileName);
@@ -37,7 +42,10 @@ export function readLocalOperatorKey(dataDirectory: string): Identity {
   );
 }
 
-/** The user's own key, for nodes elsewhere: made at first use, in a directory of the user's own. Throws `OperatorError`. */
+/**
+ * The user's own key, for nodes elsewhere: made at first use, in a directory of the user's own. Throws
+ * `OperatorError`.
+ */
 export function loadUserKey(environment: Environment): Identity {
   const path = join(userStateDirectory(environment), 'client.key');
   const load = () => {

@@ -1,6 +1,6 @@
 /**
- * The form of a method's entry, and what its handler gets. `npm run docs` writes docs/reference/methods.md from the entries, with
- * their comments and those of their results.
+ * The form of a method's entry, and what its handler gets. `npm run docs` writes docs/reference/methods.md
+ * from the entries, with their comments and those of their results.
  */
 
 import type * as z from 'zod';
@@ -17,15 +17,19 @@ import type { ServedNode } from './served-node.ts';
 
 export interface Entry<Schema extends z.ZodType = z.ZodType, Value = unknown, Paged extends Paging = Paging> {
   /**
-   * The least role. `read` changes nothing, and shows neither a secret nor a file of the node's machine. `publish` changes params
-   * and trials. Apps need `admin`, because they run commands and their files can hold secrets.
+   * The least role. `read` changes nothing, and shows neither a secret nor a file of the node's machine.
+   * `publish` changes params and trials. Apps need `admin`, because they run commands and their files can
+   * hold secrets.
    */
   readonly role: OperatorRole;
   /** The least role with `dry_run: true`, so that a job for pull requests needs no key that can publish. */
   readonly dryRunRole?: OperatorRole;
   /** Although the method needs more than `read`, it stores nothing that a failed upgrade could take back. */
   readonly storesNothing?: true;
-  /** The method takes `limit` and `offset`. True when the result is the list, or else the field of the result that has it. */
+  /**
+   * The method takes `limit` and `offset`. True when the result is the list, or else the field of the result
+   * that has it.
+   */
   readonly paged?: Paged;
   /** Called at the first request: schemas take memory, and a node is asked for few of its methods. */
   readonly params: () => Schema;
@@ -60,7 +64,9 @@ export interface ServerParts<Node extends ServedNode = ServedNode> {
   surroundings(): Surroundings;
   /** The addresses others can dial, advertised ones first. */
   dialableAddresses(): readonly string[];
-  /** The internal state of the node for a bug report, without secrets. Collects data for this many seconds. */
+  /**
+   * The internal state of the node for a bug report, without secrets. Collects data for this many seconds.
+   */
   debug(seconds: number): Promise<{ readonly [part: string]: Json }>;
   /** Reads the configuration again and applies what can change while the node runs. */
   reload(): Promise<MethodOutcome>;
@@ -97,8 +103,9 @@ export function result<Value>(): ResultType<Value> {
 }
 
 /**
- * Gives a handler the types of its entry. A handler that answers with a field which `result` lacks makes no `Method`.
- * One that declares to need only a `Caller` can also be called without the server, as `node.settings` does.
+ * Gives a handler the types of its entry. A handler that answers with a field which `result` lacks makes no
+ * `Method`. One that declares to need only a `Caller` can also be called without the server, as
+ * `node.settings` does.
  */
 export type DefineMethod<Node extends ServedNode> = <
   Value,

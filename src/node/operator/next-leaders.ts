@@ -28,7 +28,10 @@ export function leadingKeys(parts: NodeView): readonly LeadingKey[] {
 /** Reading old payloads takes time, and their grants are the same until the next payload. */
 const grantsBefore = new WeakMap<Payload, readonly GrantedTermChain[]>();
 
-/** The grants of the payloads that the terms went on from. An earlier program did not note them when a term ended. */
+/**
+ * The grants of the payloads that the terms went on from. An earlier program did not note them when a term
+ * ended.
+ */
 function grantsInHistory(store: GroveStore, payload: Payload): readonly GrantedTermChain[] {
   return grantsBefore.getOrInsertComputed(payload, () =>
     (payload.terms ?? []).slice(1).flatMap(({ after }) => {

@@ -1,6 +1,6 @@
 /**
- * Errors of the connection between a client and a node. An answer with the field `error` does not count as a failure
- * of the connection.
+ * Errors of the connection between a client and a node. An answer with the field `error` does not count as a
+ * failure of the connection.
  */
 import { addAbortListener } from 'node:events';
 import type { DialFailure, LinkClosed } from '../ports/transport.ts';
@@ -34,7 +34,10 @@ export class OperatorError extends Error {
   }
 }
 
-/** Gives up waiting for `work` at the signal, with this failure. If the signal has already aborted, `work` is not called. */
+/**
+ * Gives up waiting for `work` at the signal, with this failure. If the signal has already aborted, `work` is
+ * not called.
+ */
 export async function unlessAborted<Value>(
   signal: AbortSignal | undefined,
   failure: 'unreachable' | 'lost',

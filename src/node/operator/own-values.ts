@@ -15,8 +15,9 @@ const keptPayloads = new WeakMap<Payload, Payload>();
 
 // g[impl levels.removal]
 /**
- * The payload that this node's own values are read from; null outside a grove. A removal drops the node's groups and own values,
- * and the grove's values were never meant for it. So a removed node reads the last version that listed it.
+ * The payload that this node's own values are read from; null outside a grove. A removal drops the node's
+ * groups and own values, and the grove's values were never meant for it. So a removed node reads the last
+ * version that listed it.
  */
 export function ownPayload(parts: OwnParts): Payload | null {
   const { system, store, ownFingerprint } = parts;

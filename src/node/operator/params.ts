@@ -34,7 +34,9 @@ const guardCodeSchema = z.string().refine((code) => Object.hasOwn(guardTable, co
 // i[impl guards.accept]
 export const acceptOptions = { accept: z.array(guardCodeSchema).max(64).optional() };
 
-/** Every change of a grove can be made conditional, let past guards, explained, and withdrawn while it waits. */
+/**
+ * Every change of a grove can be made conditional, let past guards, explained, and withdrawn while it waits.
+ */
 export const changeOptions = {
   expect_seq: seqSchema.optional(),
   ...acceptOptions,

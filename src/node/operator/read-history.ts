@@ -121,7 +121,8 @@ function withSetAside(
 function entryOf(stored: StoredVersion, before: StoredVersion | null): Omit<HistoryEntry, 'actor'> {
   const payload = payloadView(stored.signed.payload);
   const previous = before === null ? null : payloadView(before.signed.payload);
-  // Without the previous payload the changes are unknown, except for the first payload, which starts from nothing.
+  // Without the previous payload the changes are unknown, except for the first payload, which starts from
+  // nothing.
   const known = previous !== null || stored.version.seq === 1;
   const retry = retryOf(payload);
   return {

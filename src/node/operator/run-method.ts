@@ -1,4 +1,7 @@
-/** Answers one call with its entry: checks the role and the parameters, runs the handler, and cuts a page out of its answer. */
+/**
+ * Answers one call with its entry: checks the role and the parameters, runs the handler, and cuts a page out
+ * of its answer.
+ */
 import * as z from 'zod';
 import { memoized, printable, refuse } from '../protocol/index.ts';
 import type { Json, Refusal, Result } from '../protocol/types.ts';

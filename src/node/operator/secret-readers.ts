@@ -1,4 +1,7 @@
-/** Tells an operator who reads a secret after a change, by the comparison in `readers-rule.ts`, and which secrets need a new value. */
+/**
+ * Tells an operator who reads a secret after a change, by the comparison in `readers-rule.ts`, and which
+ * secrets need a new value.
+ */
 
 import {
   describePlace,
@@ -23,8 +26,8 @@ import type { Changed, SecretAdvice } from './results.ts';
 import type { ServedNode } from './served-node.ts';
 
 /**
- * Call it before a change of members or leaders, and the result after it: that gives the fields of the answer about readers of secrets.
- * `guardAndSubmit` describes the changes of params, also in a dry run.
+ * Call it before a change of members or leaders, and the result after it: that gives the fields of the answer
+ * about readers of secrets. `guardAndSubmit` describes the changes of params, also in a dry run.
  */
 export function watchReaders(
   node: ServedNode,
@@ -50,8 +53,8 @@ export function watchReaders(
 
 // g[impl secret.new-readers]
 /**
- * The members that became readers with `after`, and those that ceased to be. Each field is absent when it is empty. Readers that
- * the `refusal` of a dry run names get no note.
+ * The members that became readers with `after`, and those that ceased to be. Each field is absent when it is
+ * empty. Readers that the `refusal` of a dry run names get no note.
  */
 export function describeReaderChanges(
   before: Payload,
@@ -80,7 +83,10 @@ export function describeReaderChanges(
   return { ...(notes.length === 0 ? {} : { notes }), ...(new_readers.length === 0 ? {} : { new_readers }) };
 }
 
-/** No operator is there when a machine enrols, so the answer to a new token names the secrets that the machine will read. */
+/**
+ * No operator is there when a machine enrols, so the answer to a new token names the secrets that the machine
+ * will read.
+ */
 export function tokenNotes(node: ServedNode, groups: readonly string[]): readonly string[] {
   const current = currentPayload(node);
   if (current === null) return [];
@@ -97,7 +103,10 @@ export function tokenNotes(node: ServedNode, groups: readonly string[]): readonl
 const namedMax = 10;
 
 // g[impl secret.readers-named]
-/** One sentence for each secret that the change sets, tries or promotes. A revert or a file may give it other readers. */
+/**
+ * One sentence for each secret that the change sets, tries or promotes. A revert or a file may give it other
+ * readers.
+ */
 export function readerNotes(before: Payload, after: Payload): readonly string[] {
   const secrets = newSecrets(before, after).filter(isSealed);
   if (secrets.length === 0) return [];
@@ -110,7 +119,10 @@ export function readerNotes(before: Payload, after: Payload): readonly string[] 
 }
 
 // g[impl secret.left-group]
-/** One sentence for each set of secrets that members could read until they left a group or lost a role with this change. */
+/**
+ * One sentence for each set of secrets that members could read until they left a group or lost a role with
+ * this change.
+ */
 function formerReaderNotes(before: Payload, after: Payload): readonly string[] {
   return describeReaders(after, lostReaders(before, after), 'could read').map(
     (text) => `${text}: set new values, and change them where they are used.`,
@@ -164,7 +176,10 @@ function exposedInStatus(
 }
 
 // g[impl secret.former-leaders]
-/** The payload does not tell a named reader from a former leader or standby, so only the operator can drop one. */
+/**
+ * The payload does not tell a named reader from a former leader or standby, so only the operator can drop
+ * one.
+ */
 function ofFormerLeaders(change: Change, before: Payload, after: Payload): readonly SecretAdvice[] {
   const nextLeader = change.kind === 'hand-over' ? change.fp : after.leader_fp;
   const staying = [nextLeader, ...(after.standby ?? []).map(({ leader_fp }) => leader_fp)];

@@ -20,7 +20,10 @@ export interface ServedNode extends NodeView {
   /** Whether this leader has links to its members, and none of them answers within a few seconds. */
   hasOnlyDeadLinks(): Promise<boolean>;
   execute: Execute;
-  /** Runs a method's handler. A withdrawal of `requestId` meanwhile also stops a change that the handler has not executed yet. */
+  /**
+   * Runs a method's handler. A withdrawal of `requestId` meanwhile also stops a change that the handler has
+   * not executed yet.
+   */
   withdrawable<Outcome extends Result<unknown, Refusal>>(
     requestId: string,
     handle: () => Promise<Outcome>,
@@ -29,7 +32,10 @@ export interface ServedNode extends NodeView {
   keysChanged(keys: AuthorisedKeys): void;
 }
 
-/** Resolves with the method's result (`grove_id`, `seq`, `members_count`, `leader_fp`, `invite` as they apply). Never rejects. */
+/**
+ * Resolves with the method's result (`grove_id`, `seq`, `members_count`, `leader_fp`, `invite` as they
+ * apply). Never rejects.
+ */
 export type Execute = (
   command: GroveCommand,
   actor: RequestActor,
@@ -37,14 +43,17 @@ export type Execute = (
 
 declare const reviewMark: unique symbol;
 
-/** A change that has been through the review of values and apps. The node cannot make one: only `guardAndSubmit` does. */
+/**
+ * A change that has been through the review of values and apps. The node cannot make one: only
+ * `guardAndSubmit` does.
+ */
 export type ReviewedChange = Change & { readonly [reviewMark]: true };
 
 // i[impl guards.only-door]
 /**
- * The kinds that need no review. A new kind needs one until it is listed here. A removal and a change of leaders
- * answer an emergency, and must never wait for a check of apps. An enrolment has no operator who could accept a
- * guard, so its token is reviewed instead. The others change no member's values or label.
+ * The kinds that need no review. A new kind needs one until it is listed here. A removal and a change of
+ * leaders answer an emergency, and must never wait for a check of apps. An enrolment has no operator who
+ * could accept a guard, so its token is reviewed instead. The others change no member's values or label.
  */
 export const unreviewedKinds = [
   'revoke',
@@ -89,7 +98,10 @@ export type GroveCommand =
       readonly instead?: boolean;
       readonly requestId?: string;
     }
-  /** Withdraws a waiting change or join. The answer’s `withdrawn` is false when the request was already carried out. */
+  /**
+   * Withdraws a waiting change or join. The answer’s `withdrawn` is false when the request was already
+   * carried out.
+   */
   | { readonly type: 'withdraw'; readonly requestId: string }
   /** Leaves a grove that nobody can lead any more, and founds one with its members and params. */
   | {

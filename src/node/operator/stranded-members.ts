@@ -1,7 +1,8 @@
 /**
- * Keeps the leader from revoking the last hub that some members know. Reports carry no addresses, so the leader concludes what a
- * member knows: a hub is known to the members that hold a version which lists it, and that were running after it had joined.
- * Where the evidence is missing, the member counts as stranded, because a needless refusal is cheaper than a journey.
+ * Keeps the leader from revoking the last hub that some members know. Reports carry no addresses, so the
+ * leader concludes what a member knows: a hub is known to the members that hold a version which lists it, and
+ * that were running after it had joined. Where the evidence is missing, the member counts as stranded,
+ * because a needless refusal is cheaper than a journey.
  */
 
 import type { Named } from '../../support/text/index.ts';
@@ -37,7 +38,10 @@ export interface FleetEvidence {
 const namedMax = 10;
 const running: readonly KnownMember['state'][] = ['up-to-date', 'applying', 'failing', 'behind'];
 
-/** Null when the removal may go ahead. `successorAt`: the address of a new machine that replaces the hub in the same version. */
+/**
+ * Null when the removal may go ahead. `successorAt`: the address of a new machine that replaces the hub in
+ * the same version.
+ */
 export function refuseStranding(
   node: ServedNode,
   hub: Named | undefined,
@@ -110,7 +114,9 @@ export function strandedWithout(
   });
 }
 
-/** The members that can be dialled. Where some have a public address, a private one serves its own site only. */
+/**
+ * The members that can be dialled. Where some have a public address, a private one serves its own site only.
+ */
 function hubsAmong(peers: readonly KnownPeer[]): readonly KnownPeer[] {
   const dialable = peers.filter((peer) => dialledAt(peer).length > 0);
   const inPublic = dialable.filter(isInPublic);
@@ -125,7 +131,10 @@ function dialledAt({ reached_at, given_at }: KnownPeer): readonly string[] {
   return [reached_at, given_at].filter((address) => address !== undefined);
 }
 
-/** Whether members find another machine where the hub was. The hub's name can be pointed to a successor at any address. */
+/**
+ * Whether members find another machine where the hub was. The hub's name can be pointed to a successor at any
+ * address.
+ */
 function keepsAnswering(
   hub: KnownPeer,
   others: readonly KnownPeer[],

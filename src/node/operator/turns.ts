@@ -27,7 +27,10 @@ export function passTurn(): Promise<void> {
   return setImmediate();
 }
 
-/** Waits by the machine's own timers, for what happens outside the node. Without `ref`, the process may end meanwhile. */
+/**
+ * Waits by the machine's own timers, for what happens outside the node. Without `ref`, the process may end
+ * meanwhile.
+ */
 export function passTime(delayMs: number, { ref = true } = {}): Promise<void> {
   return setTimeout(delayMs, undefined, { ref });
 }

@@ -27,8 +27,8 @@ export function recordAudit(
 
 // g[impl run.recorded]
 /**
- * The first line of a stored `run` holds the command's words. Any of them may be a secret, so only admins get that line. An entry that
- * 0.15.0 has written has no second line.
+ * The first line of a stored `run` holds the command's words. Any of them may be a secret, so only admins get
+ * that line. An entry that 0.15.0 has written has no second line.
  */
 export function auditSummaryFor(role: OperatorRole, { method, summary }: AuditEntry): string {
   if (method !== 'run') return summary;

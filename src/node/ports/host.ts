@@ -11,15 +11,22 @@ export type HelperTurn = {
 };
 
 export interface Host {
-  /** A text that changes when the machine's network interfaces or their addresses change. Cheap; never throws. */
+  /**
+   * A text that changes when the machine's network interfaces or their addresses change. Cheap; never throws.
+   */
   networkState(): string;
   /** The host name, for reports. */
   name(): string | null;
   /** Where the node listens, for reports. */
   addresses(): readonly string[];
-  /** The time zone as it is set now: how many milliseconds local time is ahead of UTC at a moment. Default: UTC. */
+  /**
+   * The time zone as it is set now: how many milliseconds local time is ahead of UTC at a moment. Default:
+   * UTC.
+   */
   timeZone(): (atMs: number) => number;
-  /** The same for a zone such as `Europe/Berlin`; null for an unknown one. Default: by Node's own zone data. */
+  /**
+   * The same for a zone such as `Europe/Berlin`; null for an unknown one. Default: by Node's own zone data.
+   */
   namedZone(name: string): ((atMs: number) => number) | null;
   /** Debian's name for the processor's architecture. Default: that of this process. */
   architecture(): string;
@@ -27,7 +34,10 @@ export interface Host {
   helperState(): HelperState;
   /** For `diagnose` without an app. Default: null, and the node refuses that. */
   diagnoseSelf(): SelfDiagnosis | null;
-  /** Hands a turn of `run` to the root helper. `done` is not called for a turn that is worth repeating. Default: a refusal. */
+  /**
+   * Hands a turn of `run` to the root helper. `done` is not called for a turn that is worth repeating.
+   * Default: a refusal.
+   */
   passRun(turn: HelperTurn, done: (answer: Result<string, string>) => void): void;
   /** For the leader's inventory. Null when the system does not say. Cheap; never throws. */
   machine(): MachineFacts | null;

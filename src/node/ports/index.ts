@@ -1,4 +1,7 @@
-/** The seams between the actors and the world: one interface a file, implemented by the daemon and by the simulation. */
+/**
+ * The seams between the actors and the world: one interface a file, implemented by the daemon and by the
+ * simulation.
+ */
 export type * from './clock.ts';
 export type * from './enrolment-store.ts';
 export type * from './host.ts';

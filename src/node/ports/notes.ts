@@ -1,6 +1,6 @@
 /**
- * The part of the store for what a node has seen of its grove, and no payload says. Each feature declares its notes where it uses them.
- * Notes end with the membership.
+ * The part of the store for what a node has seen of its grove, and no payload says. Each feature declares its
+ * notes where it uses them. Notes end with the membership.
  */
 
 /** New values by the keys of their notes. They come from `Note.of`, and are joined by spreading. */
@@ -22,9 +22,15 @@ export interface NotesStore {
   note<Value>(note: Note<Value>): Value;
   /** Replaces the given notes durably in one transaction, and leaves the others. */
   keepNotes(...changes: NoteChanges[]): void;
-  /** The labels that members had before they were removed or renamed. The node keeps these labels when it changes groves. */
+  /**
+   * The labels that members had before they were removed or renamed. The node keeps these labels when it
+   * changes groves.
+   */
   formerLabels(): readonly string[];
-  /** The fingerprint of the key for which an admin of this node chose the label, whatever its letter case; null if there is none. */
+  /**
+   * The fingerprint of the key for which an admin of this node chose the label, whatever its letter case;
+   * null if there is none.
+   */
   labelChosenFor(label: string): string | null;
   /** Replaces that fingerprint durably. */
   chooseLabel(label: string, fingerprint: string | null): void;

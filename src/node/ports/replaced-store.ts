@@ -1,4 +1,7 @@
-/** The part of the store that remembers replaced payloads until the leader and its operator have dealt with them. */
+/**
+ * The part of the store that remembers replaced payloads until the leader and its operator have dealt with
+ * them.
+ */
 import type { UndoneChanges } from '../protocol/leaders/undone.ts';
 
 /**

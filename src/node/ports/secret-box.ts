@@ -1,7 +1,7 @@
 /**
- * The port for encrypting secret values at rest. Every method is one synchronous step and never throws. A sealed
- * text reveals only the length of its value, opens only for its own app and param, and stays valid after restarts
- * and upgrades.
+ * The port for encrypting secret values at rest. Every method is one synchronous step and never throws. A
+ * sealed text reveals only the length of its value, opens only for its own app and param, and stays valid
+ * after restarts and upgrades.
  */
 import type { Result } from '../protocol/types.ts';
 
@@ -13,7 +13,8 @@ export interface SecretPlace {
 
 /** `message` is printable, says what an operator can do, and never holds a value or a key. */
 export interface SecretFailure {
-  readonly kind: /** Values were sealed and the key file is gone. Only `open` says so: `seal` makes a key when there is none. */
+  /** Only `open` fails with `key_missing`, because `seal` makes a key when there is none. */
+  readonly kind: /** Values were sealed, and the key file is gone. */
     | 'key_missing'
     /** Group or others may read the key file. */
     | 'key_exposed'

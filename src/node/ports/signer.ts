@@ -1,6 +1,6 @@
 /**
- * The port for Ed25519 signatures and for keys of secrets. Every implementation follows RFC 8032 strictly: it never accepts
- * small-order or non-canonical keys, or signatures with an unreduced S.
+ * The port for Ed25519 signatures and for keys of secrets. Every implementation follows RFC 8032 strictly: it
+ * never accepts small-order or non-canonical keys, or signatures with an unreduced S.
  */
 import type { Sealing } from '../protocol/crypto/hpke.ts';
 
@@ -9,18 +9,22 @@ export interface Signer {
   readonly publicKey: string;
   /** Lowercase hex SHA-256 of the node's SubjectPublicKeyInfo DER. */
   readonly fingerprint: string;
-  /** Signs `message` with the node's own key; returns 128 lowercase hex digits. Throws only if the key is unusable. */
+  /**
+   * Signs `message` with the node's own key; returns 128 lowercase hex digits. Throws only if the key is
+   * unusable.
+   */
   sign(message: Uint8Array): string;
   /** True when `signature` (128 hex) by `publicKey` (64 hex) over `message` is valid. Never throws. */
   verify(signature: string, message: Uint8Array, publicKey: string): boolean;
   /**
-   * The X25519 secret shared with a public key, by the Montgomery form of the node's own key; null for a key of small
-   * order. Only HPKE uses it, to open secrets and passed enrolments: the result never leaves the node.
+   * The X25519 secret shared with a public key, by the Montgomery form of the node's own key; null for a key
+   * of small order. Only HPKE uses it, to open secrets and passed enrolments: the result never leaves the
+   * node.
    */
   agree(publicKey: Uint8Array): Uint8Array | null;
   /**
-   * A fast library for wrapping keys of secrets. Without this method the implementation in plain JavaScript wraps the
-   * key, in the same format.
+   * A fast library for wrapping keys of secrets. Without this method the implementation in plain JavaScript
+   * wraps the key, in the same format.
    */
   readonly sealing?: Sealing;
   /** Lowercase hex SHA-256. */

@@ -15,7 +15,9 @@ export const lostWritesNote = declareNote<Pick<Healing, 'at' | 'id'> | null>('lo
 
 export interface StoreCondition {
   readonly disk: 'full' | 'read-only' | null;
-  /** Why the store works on a copy in memory, which ends with the process; null while it writes to its disk. */
+  /**
+   * Why the store works on a copy in memory, which ends with the process; null while it writes to its disk.
+   */
   readonly unwritable: string | null;
   /** Why the store works on a copy in memory: file permissions, or read errors. */
   readonly access?: 'denied' | 'unreadable';
@@ -23,7 +25,10 @@ export interface StoreCondition {
   readonly unrecorded?: string;
   /** The damage that was found and is not healed, as on a leader. */
   readonly damage: string | null;
-  /** Only one failed call has shown `damage`, as a passing read error does. The check of every page is still to come. */
+  /**
+   * Only one failed call has shown `damage`, as a passing read error does. The check of every page is still
+   * to come.
+   */
   readonly isUnchecked?: true;
   /** The damage that the last opening of the store has healed. */
   readonly healed: string | null;
@@ -32,9 +37,14 @@ export interface StoreCondition {
 export type StoreNews =
   /** The condition has changed. */
   | 'changed'
-  /** A regular check has found every page whole. It is time for the checks that the store cannot make itself. */
+  /**
+   * A regular check has found every page whole. It is time for the checks that the store cannot make itself.
+   */
   | 'checked'
-  /** The database is damaged, its disk takes writes again, or something lost can be read again. Repeated until `reopen` is called. */
+  /**
+   * The database is damaged, its disk takes writes again, or something lost can be read again. Repeated until
+   * `reopen` is called.
+   */
   | 'reopen-due';
 
 export interface StoreCare {
@@ -43,10 +53,12 @@ export interface StoreCare {
   /** Never tells inside a call of the store. Returns a function that ends the watch. */
   watch(tell: (news: StoreNews) => void): () => void;
   /**
-   * Resolves when the recovery file has all that is stored now, or could not be written. Null when the node keeps none.
-   * Never rejects, and writes nothing in this turn of the event loop.
+   * Resolves when the recovery file has all that is stored now, or could not be written. Null when the node
+   * keeps none. Never rejects, and writes nothing in this turn of the event loop.
    */
   saveRecoveryFile(): Promise<void> | null;
-  /** Opens the database as at a start, which heals it. Whatever was read from the store before is outdated. */
+  /**
+   * Opens the database as at a start, which heals it. Whatever was read from the store before is outdated.
+   */
   reopen(): void;
 }

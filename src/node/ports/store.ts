@@ -1,6 +1,6 @@
 /**
- * The port for persistent storage. Every method is one synchronous step: its effects are stored when it returns, and
- * a call that throws a `StoreError` changed nothing. Results are copies that the caller owns.
+ * The port for persistent storage. Every method is one synchronous step: its effects are stored when it
+ * returns, and a call that throws a `StoreError` changed nothing. Results are copies that the caller owns.
  */
 
 import type { SavedRow } from '../protocol/dialling/book.ts';
@@ -57,14 +57,20 @@ export interface FollowedRows {
   readonly facts?: readonly Param[];
 }
 
-/** One applied or published payload. The store writes membership, history and the params projection in one transaction. */
+/**
+ * One applied or published payload. The store writes membership, history and the params projection in one
+ * transaction.
+ */
 export interface PayloadCommit extends FollowedRows {
   readonly role: Role;
   readonly groveId: string;
   readonly leaderFingerprint: string;
   readonly leaderKey: string;
   readonly version: VersionId;
-  /** The canonical JSON (RFC 8785) of the payload, without the signature's domain prefix. Must hash to `version.hash`. */
+  /**
+   * The canonical JSON (RFC 8785) of the payload, without the signature's domain prefix. Must hash to
+   * `version.hash`.
+   */
   readonly canonical: Uint8Array;
   /** The typed view of `canonical`. */
   readonly payload?: Payload;
@@ -73,7 +79,10 @@ export interface PayloadCommit extends FollowedRows {
   readonly signature: string;
   /** The members of the payload, for the projections. */
   readonly members: readonly Member[];
-  /** Members of the previous payload that this one no longer lists. Remembered, so that their dials are answered `revoked`. */
+  /**
+   * Members of the previous payload that this one no longer lists. Remembered, so that their dials are
+   * answered `revoked`.
+   */
   readonly removedFingerprints: readonly string[];
   /** The secrets that those members could read. */
   readonly exposures?: readonly Exposure[];
@@ -87,18 +96,25 @@ export interface PayloadCommit extends FollowedRows {
   readonly notes?: NoteChanges;
   /** RFC 3339 UTC. */
   readonly receivedAt: string;
-  /** True when the payload removes this node: it is stored and the membership is marked revoked at its seq. */
+  /**
+   * True when the payload removes this node: it is stored and the membership is marked revoked at its seq.
+   */
   readonly revokesUs: boolean;
-  /** True only when a fork is settled: same seq, smaller hash. Otherwise the commit must raise the seq or it throws. */
+  /**
+   * True only when a fork is settled: same seq, smaller hash. Otherwise the commit must raise the seq or it
+   * throws.
+   */
   readonly replacesSameSeq: boolean;
   /**
-   * After a change of the leader: the newest stored payload that the new history builds on. Later stored ones are
-   * set aside.
+   * After a change of the leader: the newest stored payload that the new history builds on. Later stored ones
+   * are set aside.
    */
   readonly sharedUpTo?: number;
   /** The payload in force until now, if the leader has to hear of it. */
   readonly replaced?: { readonly seq: number; readonly hash: string; readonly state: 'doubted' | 'left-out' };
-  /** The first payload of a grove that takes the place of the stored one: that one is left with this floor. */
+  /**
+   * The first payload of a grove that takes the place of the stored one: that one is left with this floor.
+   */
   readonly leaves?: GroveFloor;
   /** For leaders: what the operator asked for, in the audit log of the same transaction. */
   readonly audit?: AuditEntry;
@@ -200,7 +216,9 @@ export interface StoredEvent {
 export type EventDelivery =
   | { readonly kind: 'event'; readonly event: StoredEvent }
   | { readonly kind: 'gap'; readonly from: string; readonly to: string }
-  /** Sent once to each subscription, when every stored event has been delivered. Later events are new ones. */
+  /**
+   * Sent once to each subscription, when every stored event has been delivered. Later events are new ones.
+   */
   | { readonly kind: 'caught-up' };
 
 /** Unreadable rows of one table that were found since the start. */
@@ -214,7 +232,10 @@ export interface GroveRepair {
   readonly parts: readonly ('payload' | 'history' | 'params')[];
   /** The payload in force after the repair. */
   readonly seq: number;
-  /** The number of the payload in force before the damage, if no intact copy was left on this disk; null otherwise. */
+  /**
+   * The number of the payload in force before the damage, if no intact copy was left on this disk; null
+   * otherwise.
+   */
   readonly lostSeq: number | null;
 }
 
@@ -234,7 +255,10 @@ export interface GroveStore extends ReplacedStore, NotesStore {
   inForce(): PayloadInForce | null;
   /** Durable (fsync) when it returns. */
   commitPayload(commit: PayloadCommit): void;
-  /** The same without waiting for the disk: it survives a killed process at once, and a power failure a second later. */
+  /**
+   * The same without waiting for the disk: it survives a killed process at once, and a power failure a second
+   * later.
+   */
   commitPayloadUnflushed(commit: PayloadCommit): void;
   /**
    * Ends the membership in one transaction: deletes the grove's params and history, and stores the
@@ -250,7 +274,10 @@ export interface GroveStore extends ReplacedStore, NotesStore {
   messageOf(hash: string): string | null;
   /** Fingerprints of removed members of this grove, with the number of the payload that removed each. */
   formerMembers(): readonly { readonly fingerprint: string; readonly removedAtSeq: number }[];
-  /** The secrets that former members could read, as far as their removals were stored with them, and those of members that left a group or lost a role. */
+  /**
+   * The secrets that former members could read, as far as their removals were stored with them, and those of
+   * members that left a group or lost a role.
+   */
   exposures(): readonly Exposure[];
   /** Newest first. `beforeSeq` is exclusive. */
   history(options: { readonly limit: number; readonly beforeSeq?: number }): readonly StoredVersion[];
@@ -278,8 +305,8 @@ export interface GroveStore extends ReplacedStore, NotesStore {
   /** Of members that the payload in force lists, ascending by fingerprint. */
   reports(): readonly ReportRow[];
   /**
-   * Stores a batch of reports and skips those older than the stored ones. Not flushed, because later reports replace
-   * a lost batch.
+   * Stores a batch of reports and skips those older than the stored ones. Not flushed, because later reports
+   * replace a lost batch.
    */
   keepReports(rows: readonly ReportRow[]): void;
 
@@ -290,14 +317,23 @@ export interface GroveStore extends ReplacedStore, NotesStore {
   /** Idempotent by seq and hash; at most `forkEvidenceMax`, the oldest go. */
   keepForkEvidence(evidence: readonly ForkEvidence[]): void;
   refused(now: string): readonly RefusedPayload[];
-  /** Not fsynced: a lost refusal costs one more look. At most `refusedPayloadsMax`; those forgotten soonest go. */
+  /**
+   * Not fsynced: a lost refusal costs one more look. At most `refusedPayloadsMax`; those forgotten soonest
+   * go.
+   */
   refuse(refused: RefusedPayload): void;
 
-  /** Appends in one batch whose ids ascend beyond the newest kept (otherwise it throws); survives a killed process, not fsynced. Bounded: the oldest go. */
+  /**
+   * Appends in one batch whose ids ascend beyond the newest kept (otherwise it throws); survives a killed
+   * process, not fsynced. Bounded: the oldest go.
+   */
   appendEvents(events: readonly StoredEvent[]): void;
   /** Events after `since` (exclusive), oldest first. */
   eventsSince(since: string | null, limit: number): readonly StoredEvent[];
-  /** Returns a look-up of who asked for a stored version between these numbers. The events say so only for versions that this node published. */
+  /**
+   * Returns a look-up of who asked for a stored version between these numbers. The events say so only for
+   * versions that this node published.
+   */
   publishers(
     fromSeq: number,
     toSeq: number,
@@ -307,10 +343,14 @@ export interface GroveStore extends ReplacedStore, NotesStore {
   appendAudit(entry: AuditEntry): void;
   /** Newest first. With `before`, only entries with a lower id. */
   audit(limit: number, before?: number): readonly (AuditEntry & { readonly id: number })[];
-  /** What `reports`, `parked`, `forkEvidence`, `eventsSince` and `audit` left out, because it cannot be read. */
+  /**
+   * What `reports`, `parked`, `forkEvidence`, `eventsSince` and `audit` left out, because it cannot be read.
+   */
   damaged(): readonly DamagedRows[];
 
-  /** The process before this one did not close the store: a power cut may have taken its unflushed commits. */
+  /**
+   * The process before this one did not close the store: a power cut may have taken its unflushed commits.
+   */
   readonly wasInterrupted: boolean;
 
   readonly care: StoreCare;

@@ -7,11 +7,18 @@
  */
 import type { PeerTarget } from '../protocol/dialling/plan-round.ts';
 
-/** Why a link ended. Codes are the application close codes of the protocol; `transport` is anything below it. */
+/**
+ * Why a link ended. Codes are the application close codes of the protocol; `transport` is anything below it.
+ */
 export interface LinkClosed {
-  /** Who ended it: this side, the peer's application, or the network underneath (time-out, reset, TLS alert). */
+  /**
+   * Who ended it: this side, the peer's application, or the network underneath (time-out, reset, TLS alert).
+   */
   readonly by: 'us' | 'peer' | 'transport';
-  /** Application close code when `by` is `us` or `peer`, otherwise the transport's error code, or null where there is none: a time-out, or a TCP connection that broke off. */
+  /**
+   * Application close code when `by` is `us` or `peer`, otherwise the transport's error code, or null where
+   * there is none: a time-out, or a TCP connection that broke off.
+   */
   readonly code: number | null;
   /** Printable text, at most 256 characters. */
   readonly reason: string;
@@ -20,7 +27,10 @@ export interface LinkClosed {
 export interface LinkHandler {
   /** One line without its newline. The bytes belong to the receiver. */
   line(bytes: Uint8Array): void;
-  /** The peer broke the framing: too long a line, a second stream, bytes after the end. The link is already being closed with `protocol_error`. */
+  /**
+   * The peer broke the framing: too long a line, a second stream, bytes after the end. The link is already
+   * being closed with `protocol_error`.
+   */
   malformed(detail: string): void;
   /** The capacity that bounds the peer's lines. Absent or undefined: the default. */
   capacity?(): number | undefined;
@@ -29,7 +39,10 @@ export interface LinkHandler {
   closed(end: LinkClosed): void;
 }
 
-/** A link's stream for files. Its frames arrive whole, in order and once, or the link closes. Frames and the link's lines do not block each other. */
+/**
+ * A link's stream for files. Its frames arrive whole, in order and once, or the link closes. Frames and the
+ * link's lines do not block each other.
+ */
 export interface FileChannel {
   /** Queues one frame. A peer that leaves more than 1 MiB unread loses the link. */
   send(frame: Uint8Array): void;
@@ -53,7 +66,10 @@ export interface Link {
   readonly fingerprint: string;
   /** The key it is of, 64 hex digits; absent where links have no handshake. */
   readonly publicKey?: string;
-  /** Where the peer can be dialled as far as this end knows, `ip:port` or `[ip]:port`. Port 0: the peer did not say. `name:port` where a proxy looked the name up. */
+  /**
+   * Where the peer can be dialled as far as this end knows, `ip:port` or `[ip]:port`. Port 0: the peer did
+   * not say. `name:port` where a proxy looked the name up.
+   */
   readonly address: string;
   /** Starts delivery. Lines that arrived earlier are delivered first. Call once. */
   open(handler: LinkHandler): void;
@@ -63,18 +79,27 @@ export interface Link {
   readonly arrivingBytes?: number;
   /** The size limit of the arriving line. Above the default in a grove with a raised capacity. */
   readonly arrivingBytesMax?: number;
-  /** `arrivingBytes` and the bytes of all complete lines of 1 KiB or more. It grows while a payload arrives. */
+  /**
+   * `arrivingBytes` and the bytes of all complete lines of 1 KiB or more. It grows while a payload arrives.
+   */
   readonly receivedBytes?: number;
-  /** Queues one line (newline added here). Returns false, and closes the link as `busy`, when the peer has not read `bufferedBytesMaxFor` the longest waiting line. The line must not be changed afterwards. */
+  /**
+   * Queues one line (newline added here). Returns false, and closes the link as `busy`, when the peer has not
+   * read `bufferedBytesMaxFor` the longest waiting line. The line must not be changed afterwards.
+   */
   send(line: Uint8Array): boolean;
   /**
-   * Starts the delivery of frames for files; earlier ones come first. A later handler replaces this one. Call it only when the peer has
-   * announced files, because any other peer closes the link. Absent: the link cannot carry files.
+   * Starts the delivery of frames for files; earlier ones come first. A later handler replaces this one. Call
+   * it only when the peer has announced files, because any other peer closes the link. Absent: the link
+   * cannot carry files.
    */
   openFiles?(handler: FileHandler): void;
   /** From now on lines may travel compressed. Call it only when the peer has announced that it reads them. */
   packLines?(): void;
-  /** Finishes the stream, gives the peer up to a second to read it, then closes with code and reason. Idempotent. */
+  /**
+   * Finishes the stream, gives the peer up to a second to read it, then closes with code and reason.
+   * Idempotent.
+   */
   close(code: number, reason: string): void;
 }
 
@@ -120,32 +145,44 @@ export interface Introduction {
 }
 
 export interface LinkTransport {
-  /** The addresses other nodes can dial, real ports, advertised ones first. Advertised names are among them. */
+  /**
+   * The addresses other nodes can dial, real ports, advertised ones first. Advertised names are among them.
+   */
   addresses(): readonly string[];
   /** Inbound links, each after its fingerprint passed the trust gate. Returns how to stop listening. */
   listen(accept: (link: Link) => void): () => void;
-  /** Dials one address, or the addresses that a name stands for now, and pins the fingerprint. Exactly one handler method is called, once, unless cancelled first. */
+  /**
+   * Dials one address, or the addresses that a name stands for now, and pins the fingerprint. Exactly one
+   * handler method is called, once, unless cancelled first.
+   */
   dial(target: PeerTarget, handler: DialHandler): () => void;
   /**
-   * Whether a new connection from a new source port reaches this node at this address. It has a temporary key and no
-   * stream, so it is no link. `done` is called once, within five seconds. Absent: the transport cannot tell.
+   * Whether a new connection from a new source port reaches this node at this address. It has a temporary key
+   * and no stream, so it is no link. `done` is called once, within five seconds. Absent: the transport cannot
+   * tell.
    */
   probe(target: PeerTarget, done: (isReached: boolean) => void): void;
   /**
-   * Connects to whichever node answers at this address, sends nothing, and reads one line. The connection is no link. `done` is
-   * called once, unless the request is cancelled first.
-   * A `roster` line may come first. The line then has the bounds of `provenCapacity`.
+   * Connects to whichever node answers at this address, sends nothing, and reads one line. The connection is
+   * no link. `done` is called once, unless the request is cancelled first. A `roster` line may come first.
+   * The line then has the bounds of `provenCapacity`.
    */
   askIntroduction(
     address: string,
     done: (introduction: Introduction) => void,
     provenCapacity?: (fingerprint: string, roster: Uint8Array) => number | undefined,
   ): () => void;
-  /** Sends a line, after the roster if there is one, to each node that asks and passes the trust gate; null refuses it. One offer at a time. Returns how to stop. */
+  /**
+   * Sends a line, after the roster if there is one, to each node that asks and passes the trust gate; null
+   * refuses it. One offer at a time. Returns how to stop.
+   */
   offerIntroductions(
     lineFor: (fingerprint: string) => Uint8Array | null,
     roster?: () => Uint8Array | null,
   ): () => void;
-  /** Replaces the live trust gate of the gossip protocol; open links it refuses are closed as it says. Only a new inbound connection has an `address`. */
+  /**
+   * Replaces the live trust gate of the gossip protocol; open links it refuses are closed as it says. Only a
+   * new inbound connection has an `address`.
+   */
   setTrust(judge: (fingerprint: string, address?: string) => TrustVerdict): void;
 }

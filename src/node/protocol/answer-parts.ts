@@ -1,6 +1,7 @@
 /**
- * The parts of answers that the actors build. The contract of the operator interface takes them from here, because actors do not
- * import that interface. A renamed field therefore fails to compile where it is written, as well as where it is read.
+ * The parts of answers that the actors build. The contract of the operator interface takes them from here,
+ * because actors do not import that interface. A renamed field therefore fails to compile where it is
+ * written, as well as where it is read.
  */
 
 /** A member or a removed key. The label is null when no stored version lists the key. */

@@ -1,4 +1,7 @@
-/** Caches a function of an object that never changes, for as long as that object lives. Successive payloads share their unchanged parts. */
+/**
+ * Caches a function of an object that never changes, for as long as that object lives. Successive payloads
+ * share their unchanged parts.
+ */
 export function memoized<Key extends object, Result>(compute: (key: Key) => Result): (key: Key) => Result {
   const results = new WeakMap<Key, Result>();
   return (key) => getOrInsert(results, key, compute);

@@ -1,10 +1,11 @@
 /**
- * Compresses a version as one Brotli stream (RFC 7932) that is made of pieces, so that the next version compresses only the pieces that
- * changed. Any Brotli decoder reads the stream, and it needs no other row.
+ * Compresses a version as one Brotli stream (RFC 7932) that is made of pieces, so that the next version
+ * compresses only the pieces that changed. Any Brotli decoder reads the stream, and it needs no other row.
  *
- * At quality 1, Brotli encodes its input without a dictionary and without regard to what came before, and a flush ends it at a whole
- * byte. Such output can follow any other once its four bits of header are gone. Shifting it would break its byte boundaries, so those bits
- * become the end of a meta-block of our own, which holds the first byte of the piece.
+ * At quality 1, Brotli encodes its input without a dictionary and without regard to what came before, and a
+ * flush ends it at a whole byte. Such output can follow any other once its four bits of header are gone.
+ * Shifting it would break its byte boundaries, so those bits become the end of a meta-block of our own, which
+ * holds the first byte of the piece.
  *
  * What must always hold: a piece means the same wherever it stands.
  */
@@ -20,7 +21,10 @@ interface Piece {
 const pieceBytesMax = 65_536;
 /** Shorter pieces are not kept, so that they merge with a neighbour that changes. */
 const pieceBytesMin = pieceBytesMax / 8;
-/** Pieces are padded, so that most changes move no other piece. SQLite then writes only the changed pages of a row that it replaces. */
+/**
+ * Pieces are padded, so that most changes move no other piece. SQLite then writes only the changed pages of a
+ * row that it replaces.
+ */
 const granuleBytes = 512;
 /** A meta-block of no metadata, and the last meta-block (9.2). */
 const [padding, ending] = [0x06, Buffer.of(0x03)];
@@ -81,8 +85,9 @@ function headerOf(windowBits: number): Buffer {
 }
 
 /**
- * The first 72 bits of a meta-block of 76 that holds one byte (9.2). It has 33 bits of defaults, and three prefix codes of one symbol each
- * (3.4): the byte, the command 395, and a distance. That command inserts one byte, and has seven extra bits for a copy that never happens.
+ * The first 72 bits of a meta-block of 76 that holds one byte (9.2). It has 33 bits of defaults, and three
+ * prefix codes of one symbol each (3.4): the byte, the command 395, and a distance. That command inserts one
+ * byte, and has seven extra bits for a copy that never happens.
  */
 function literalBlock(byte: number): Buffer {
   const code = (symbol: number, atBit: number) => BigInt((symbol << 4) | 1) << BigInt(atBit);

@@ -1,4 +1,7 @@
-/** The one transaction behind every payload: membership, history, projections and audit change together or not at all. */
+/**
+ * The one transaction behind every payload: membership, history, projections and audit change together or not
+ * at all.
+ */
 
 import type { HandedPayload, ReplacedRow } from '../ports/replaced-store.ts';
 import type { FollowedRows, GroveFloor, PayloadCommit } from '../ports/store.ts';

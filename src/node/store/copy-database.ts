@@ -15,8 +15,9 @@ import { shippedMigrations } from './migrate.ts';
 import { isReadError, mayBeDamage, StoreError, withRereads, wrapErrors } from './store-error.ts';
 
 /**
- * Copies the database of a data directory into a scratch directory, which exists while `use` runs. Null when the directory has no database.
- * Throws `StoreError`, with code `corrupt` when the database is damaged, and `UnsafeLinkError`.
+ * Copies the database of a data directory into a scratch directory, which exists while `use` runs. Null when
+ * the directory has no database. Throws `StoreError`, with code `corrupt` when the database is damaged, and
+ * `UnsafeLinkError`.
  */
 export async function withDatabaseCopy<Result>(
   directory: string,
@@ -42,14 +43,20 @@ function openSource(directory: string): SqlConnection {
   return inDataDirectory(directory, databaseFiles, () => new SqlConnection({ path, durability: 'full' }));
 }
 
-/** Loads SQLite and the migrations, which otherwise happens at their first use, before root takes the rights of another user. */
+/**
+ * Loads SQLite and the migrations, which otherwise happens at their first use, before root takes the rights
+ * of another user.
+ */
 export function loadStore(): void {
   shippedMigrations();
   new SqlConnection({ path: ':memory:' }).close();
 }
 
 // g[impl healing.daily]
-/** Reads every page of a data directory's database from the disk, also while its node runs. Returns the damage, or null. Throws `StoreError`. */
+/**
+ * Reads every page of a data directory's database from the disk, also while its node runs. Returns the
+ * damage, or null. Throws `StoreError`.
+ */
 export function findDamage(directory: string): string | null {
   const path = join(directory, databaseName);
   // SQLite would create a missing database, and delete the log of an empty one.

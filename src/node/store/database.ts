@@ -1,4 +1,7 @@
-/** One SQLite connection: opened with the pragmas the store relies on, its errors wrapped. The only file that runs SQL. */
+/**
+ * One SQLite connection: opened with the pragmas the store relies on, its errors wrapped. The only file that
+ * runs SQL.
+ */
 import { chmodSync } from 'node:fs';
 import type SqliteDatabase from 'better-sqlite3';
 import {
@@ -16,7 +19,10 @@ export type SqlValue = string | number | Uint8Array | null;
 type Prepared<Row> = SqliteDatabase.Statement<unknown[], Row>;
 export type SqlParameter = SqlValue | { readonly [name: string]: SqlValue };
 
-/** `full`: a transaction is on the disk when it returns. `normal`: it survives a killed process, not a power failure. */
+/**
+ * `full`: a transaction is on the disk when it returns. `normal`: it survives a killed process, not a power
+ * failure.
+ */
 type Durability = 'full' | 'normal';
 
 export interface SqlConnectionOptions {
@@ -63,7 +69,8 @@ export class SqlConnection {
     this.#transaction = this.#database.transaction((body: () => unknown) => body());
     if (settings.readonly) return;
     try {
-      // SQLite gives its journal files the mode of the database file, so the mode is set before the first write.
+      // SQLite gives its journal files the mode of the database file, so the mode is set before the first
+      // write.
       if (this.path !== ':memory:') wrapErrors(this.path, () => chmodSync(this.path, 0o600));
       // No other connection can open a database in memory, so no transaction needs to take a lock.
       if (this.path === ':memory:' || options.isExclusive) this.pragma('locking_mode = exclusive');
@@ -91,7 +98,9 @@ export class SqlConnection {
     }
   }
 
-  /** Switches the file to write-ahead logging; it stays so. Fails where the file system cannot share memory. */
+  /**
+   * Switches the file to write-ahead logging; it stays so. Fails where the file system cannot share memory.
+   */
   useWriteAheadLog(): void {
     const mode = this.pragma('journal_mode = wal');
     if (mode === 'wal' || mode === 'memory') return;
@@ -104,7 +113,8 @@ export class SqlConnection {
 
   /** The content of the whole database file. */
   image(): Uint8Array {
-    // `serialize` calls every failure "Out of memory". This reads the header and the schema first, and fails with the cause.
+    // `serialize` calls every failure "Out of memory". This reads the header and the schema first, and fails
+    // with the cause.
     this.pragma('page_count');
     const image = wrapErrors(this.path, () => this.#database.serialize());
     // What reads and writes the file: 2 is write-ahead logging, which memory does not have.
@@ -113,7 +123,10 @@ export class SqlConnection {
     return image;
   }
 
-  /** Copies the database to a new file with SQLite's online backup. Other processes may read and write meanwhile. */
+  /**
+   * Copies the database to a new file with SQLite's online backup. Other processes may read and write
+   * meanwhile.
+   */
   async copyTo(path: string): Promise<void> {
     // All pages in one step: a write of another process between two steps would begin the copy anew.
     const progress = () => pagesMax;
@@ -127,7 +140,10 @@ export class SqlConnection {
     return wrapErrors(this.path, () => this.#database.pragma(source, { simple: true }));
   }
 
-  /** Reads every page. Throws `corrupt` for a damaged database, and for an empty one, which is valid to SQLite; `io` when a read fails. */
+  /**
+   * Reads every page. Throws `corrupt` for a damaged database, and for an empty one, which is valid to
+   * SQLite; `io` when a read fails.
+   */
   checkPages(): void {
     const found = this.pragma('user_version') === 0 ? 'it is empty' : this.pragma('integrity_check(1)');
     if (found !== 'ok') throw checkError(this.path, String(found).replace(/^\*\*\* .*\n/, ''));
@@ -153,7 +169,10 @@ export class SqlConnection {
     return new Statement<Row>(this.path, () => this.#database.prepare<unknown[], Row>(sql), beforeChange);
   }
 
-  /** Runs `body` in one transaction that takes the write lock at once: all of it happens, or, when anything throws, nothing. */
+  /**
+   * Runs `body` in one transaction that takes the write lock at once: all of it happens, or, when anything
+   * throws, nothing.
+   */
   write<Result>(body: () => Result): Result {
     this.#beforeWrite();
     this.#durableWrites += 1;
@@ -184,7 +203,10 @@ export class SqlConnection {
     };
   }
 
-  /** Copies the write-ahead log into the database, flushes, and restarts the log. With `RESTART` the log file keeps its blocks. */
+  /**
+   * Copies the write-ahead log into the database, flushes, and restarts the log. With `RESTART` the log file
+   * keeps its blocks.
+   */
   checkpoint(mode: 'TRUNCATE' | 'RESTART' = 'TRUNCATE'): void {
     this.#flushAs(this.#durability);
     if (this.pragma(`wal_checkpoint(${mode})`) === 0) return;
@@ -213,8 +235,8 @@ export class SqlConnection {
 
   // g[impl store.log-reused]
   /**
-   * Lets the next writes overwrite the log from its start: a file that does not grow is flushed sooner. The checkpoint
-   * skips pages that another program is reading.
+   * Lets the next writes overwrite the log from its start: a file that does not grow is flushed sooner. The
+   * checkpoint skips pages that another program is reading.
    */
   #rewindLog(): void {
     if (this.#durableWrites < rewindAfterWrites || this.#database.inTransaction || this.path === ':memory:')

@@ -29,7 +29,10 @@ export interface PayloadCells {
   readonly mayHaveTrialSql: string;
 }
 
-/** Canonical JSON escapes the quotes inside a value, so these bytes can only end a key. A leading quote would make the search four times slower. */
+/**
+ * Canonical JSON escapes the quotes inside a value, so these bytes can only end a key. A leading quote would
+ * make the search four times slower.
+ */
 const trialMark = 'trial":';
 
 export function hasTrialMark({ buffer, byteOffset, length }: Uint8Array): boolean {
@@ -38,8 +41,9 @@ export function hasTrialMark({ buffer, byteOffset, length }: Uint8Array): boolea
 
 // g[impl store.compressed]
 /**
- * The cells of every real database. A version is written twice to the log and once more to the file, and each write wears an SD card, so a
- * payload above the default size is compressed. Unlike a delta, such a cell stays readable when another row is damaged.
+ * The cells of every real database. A version is written twice to the log and once more to the file, and each
+ * write wears an SD card, so a payload above the default size is compressed. Unlike a delta, such a cell
+ * stays readable when another row is damaged.
  */
 export const plainCells: PayloadCells = {
   put: (canonical) => ({
@@ -56,7 +60,8 @@ export const plainCells: PayloadCells = {
       },
     };
   },
-  // A plain cell begins with a brace. A Brotli stream with a window of 23 bits begins with a byte that ends in `D` (RFC 7932, 9.1).
+  // A plain cell begins with a brace. A Brotli stream with a window of 23 bits begins with a byte that ends
+  // in `D` (RFC 7932, 9.1).
   mayHaveTrialSql: `CASE WHEN substr(payload, 1, 1) = x'7b' THEN instr(payload, CAST('${trialMark}' AS BLOB))
     ELSE hex(substr(payload, 1, 2)) NOT LIKE '01_D' END`,
 };
@@ -70,7 +75,9 @@ function compressed(canonical: Uint8Array): Uint8Array {
   return Buffer.concat([Uint8Array.of(brotliMark), ...stream]);
 }
 
-/** A damaged cell is returned as it is. Its reader then finds the signature invalid, as with any other damage. */
+/**
+ * A damaged cell is returned as it is. Its reader then finds the signature invalid, as with any other damage.
+ */
 function decompressed(cell: Uint8Array): Uint8Array {
   return orElse(
     () => brotliDecompressSync(cell.subarray(1), { maxOutputLength: highestLimits.payloadBytesMax }),
@@ -110,7 +117,10 @@ export function nativePayloadHash(canonical: Uint8Array): string {
   return payloadHash(canonical, (bytes) => hash('sha256', bytes));
 }
 
-/** The canonical bytes as JSON. It was read strictly before it was stored, so damage is the only way this fails. */
+/**
+ * The canonical bytes as JSON. It was read strictly before it was stored, so damage is the only way this
+ * fails.
+ */
 export function parsePayload(canonical: Uint8Array, path: string): JsonObject {
   return parseJson<JsonObject>(
     Buffer.from(canonical.buffer, canonical.byteOffset, canonical.length).toString('utf8'),
@@ -134,7 +144,10 @@ export function damagedRow(path: string, cause: unknown): StoreError {
   );
 }
 
-/** For parked payloads and proofs of a fork: the parsed payload as JSON. Their canonical form is made anew when they are verified. */
+/**
+ * For parked payloads and proofs of a fork: the parsed payload as JSON. Their canonical form is made anew
+ * when they are verified.
+ */
 export function signedToColumns(signed: SignedPayload): { [column in keyof SignedColumns]: Uint8Array } {
   return {
     payload: Buffer.from(JSON.stringify(signed.payload)),

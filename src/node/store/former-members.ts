@@ -1,6 +1,7 @@
 /**
- * `grove_former_members`: removed members, with the number of the payload that removed each and the secrets that it could read.
- * `grove_former_readers`: the secrets that members could read until they left a group, or ceased to be the leader or a standby.
+ * `grove_former_members`: removed members, with the number of the payload that removed each and the secrets
+ * that it could read. `grove_former_readers`: the secrets that members could read until they left a group, or
+ * ceased to be the leader or a standby.
  */
 import type { GroveStore } from '../ports/store.ts';
 import type { Exposure } from '../protocol/index.ts';

@@ -1,6 +1,6 @@
 /**
- * `grove_notes`: what this node has seen of its grove, by name. `grove_former_labels`: the labels that no token gives out.
- * `grove_chosen_labels`: the labels that an admin gave to a key.
+ * `grove_notes`: what this node has seen of its grove, by name. `grove_former_labels`: the labels that no
+ * token gives out. `grove_chosen_labels`: the labels that an admin gave to a key.
  */
 import type { Note, NoteChanges, NotesStore } from '../ports/notes.ts';
 import type { DamageReport } from './damage.ts';

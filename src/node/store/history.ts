@@ -55,17 +55,23 @@ export interface HistoryTable
   /** `cell` and `signature` are the commit's payload and signature as the columns take them. */
   keep(commit: PayloadCommit, cell: Uint8Array, signature: Uint8Array): void;
   /**
-   * Called when another leader's terms begin with payload `untilSeq`. They build on payload `sharedUpTo`, and stored
-   * payloads after it are set aside.
+   * Called when another leader's terms begin with payload `untilSeq`. They build on payload `sharedUpTo`, and
+   * stored payloads after it are set aside.
    */
   endTerm(sharedUpTo: number, untilSeq: number): void;
   /** Sets aside a payload that a member handed over, or moves it there from the history. */
   putAside(seq: number, payload: HandedPayload, receivedAt: string, untilSeq: number): void;
-  /** Verifies the newest versions, and returns the numbers of the damaged ones. An older version is verified when it is read. */
+  /**
+   * Verifies the newest versions, and returns the numbers of the damaged ones. An older version is verified
+   * when it is read.
+   */
   check(): readonly number[];
   /** Deletes all versions from this number on, and inserts this version. */
   replaceFrom(commit: PayloadCommit, cell: Uint8Array): void;
-  /** Prunes beyond the bounds while `isNeeded`. The newest version and the daily ones stay. Call `recount` afterwards. */
+  /**
+   * Prunes beyond the bounds while `isNeeded`. The newest version and the daily ones stay. Call `recount`
+   * afterwards.
+   */
   retireWhile(isNeeded: () => boolean, at: string): void;
   /** Called after a rollback, which makes the cached number of rows stale. */
   recount(): void;
@@ -136,7 +142,9 @@ export function historyTable(
     return rows;
   }
 
-  /** Continues behind damaged versions, so that a damaged version does not look like the end of the history. */
+  /**
+   * Continues behind damaged versions, so that a damaged version does not look like the end of the history.
+   */
   function readBefore(beforeSeq: number, limit: number): StoredVersion[] {
     const found: StoredVersion[] = [];
     let before = beforeSeq;
@@ -357,7 +365,10 @@ interface Kept {
 }
 
 // g[impl store.history-bound] g[impl recovery.daily-versions]
-/** Counts what is kept instead of looking at it: reading the history with each commit costs more than the commit. */
+/**
+ * Counts what is kept instead of looking at it: reading the history with each commit costs more than the
+ * commit.
+ */
 function historyPruner(connection: SqlConnection) {
   const total = connection.prepare<{ readonly versions: number; readonly bytes: number | null }>(
     'SELECT count(*) AS versions, sum(length(payload)) AS bytes FROM grove_versions',
@@ -378,8 +389,9 @@ function historyPruner(connection: SqlConnection) {
   }
 
   /**
-   * Removes the oldest version from the recent ones. It is kept as a daily version, or deleted if its day has one. The last version
-   * before `firstDay` is kept too: it was in force on that day, and in a quiet grove it is the only version from before a theft.
+   * Removes the oldest version from the recent ones. It is kept as a daily version, or deleted if its day has
+   * one. The last version before `firstDay` is kept too: it was in force on that day, and in a quiet grove it
+   * is the only version from before a theft.
    */
   function retire(rows: Kept, firstDay: string): void {
     const { daily } = rows;

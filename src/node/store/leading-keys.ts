@@ -1,4 +1,7 @@
-/** `grove_leading_keys`: leaders and standbys of terms that have ended. The history forgets them, but their keys may still lead. */
+/**
+ * `grove_leading_keys`: leaders and standbys of terms that have ended. The history forgets them, but their
+ * keys may still lead.
+ */
 import type { GroveStore, LeadingKeyRow } from '../ports/store.ts';
 import { compareTermChains, grantedTermChains, parseTermChain } from '../protocol/index.ts';
 import type { Payload } from '../protocol/types.ts';

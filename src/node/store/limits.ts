@@ -1,6 +1,6 @@
 /**
- * Limits of the store alone: how many rows it keeps, and how long a statement may wait for a lock. Limits shared
- * with the protocol are in its `limits.ts`.
+ * Limits of the store alone: how many rows it keeps, and how long a statement may wait for a lock. Limits
+ * shared with the protocol are in its `limits.ts`.
  */
 import { capacityBytesMax, payloadBytesLeaderMax, payloadBytesMax } from '../protocol/index.ts';
 
@@ -8,7 +8,10 @@ import { capacityBytesMax, payloadBytesLeaderMax, payloadBytesMax } from '../pro
 const historyBytesMax = 64 * 1024 * 1024;
 
 // g[impl capacity.bounds]
-/** A patch needs its base in the history, so a larger grove keeps more. With the daily versions, it still has to fit a backup. */
+/**
+ * A patch needs its base in the history, so a larger grove keeps more. With the daily versions, it still has
+ * to fit a backup.
+ */
 export function historyBytesMaxOf(capacityBytes = 0): number {
   return Math.min(Math.max(historyBytesMax, 48 * capacityBytes), 3 * historyBytesMax);
 }
@@ -16,7 +19,10 @@ export function historyBytesMaxOf(capacityBytes = 0): number {
 /** A start verifies the newest versions until it has read so many bytes: the whole history of most groves. */
 export const checkedHistoryBytesMax = 4 * 1024 * 1024;
 
-/** A healing holds its database in memory several times, so it saves only the newest versions of a long history. */
+/**
+ * A healing holds its database in memory several times, so it saves only the newest versions of a long
+ * history.
+ */
 export const salvagedHistoryBytesMax = 32 * 1024 * 1024;
 
 /** Payloads kept although a new leader's history leaves them out. */
@@ -38,12 +44,18 @@ export const auditEntriesMax = 10_000;
 export const eventsBytesMax = 8 * 1024 * 1024;
 export const auditBytesMax = 4 * 1024 * 1024;
 export const operatorKeyRowsMax = 1_024;
-/** Enrolment tokens kept, so that a list can name the machines of each token; expired tokens are deleted first, the oldest before the others. */
+/**
+ * Enrolment tokens kept, so that a list can name the machines of each token; expired tokens are deleted
+ * first, the oldest before the others.
+ */
 export const enrolmentTokensMax = 256;
 /** What was run for one app: its newest operations. */
 export const operationsPerAppMax = 64;
 
-/** How long a statement waits for another process's lock (a backup, an open shell) before it fails as busy. The whole node waits with it. */
+/**
+ * How long a statement waits for another process's lock (a backup, an open shell) before it fails as busy.
+ * The whole node waits with it.
+ */
 export const busyTimeoutMs = 1_000;
 /** A member's payload is flushed within a second of its commit. The daemon's timers may fire 50 ms late. */
 export const flushDelayMs = 950;
@@ -53,7 +65,10 @@ export const memoryPageBytes = 1_024;
 export const cacheKibibytes = 256;
 
 // g[impl capacity.bounds]
-/** What a member's database and its log own for a full disk: room for two versions, which may use their headroom, and for apps. */
+/**
+ * What a member's database and its log own for a full disk: room for two versions, which may use their
+ * headroom, and for apps.
+ */
 export function reservedBytesOf(capacityBytes = payloadBytesLeaderMax): {
   readonly pages: number;
   readonly log: number;
@@ -63,7 +78,10 @@ export function reservedBytesOf(capacityBytes = payloadBytesLeaderMax): {
 
 /** The write-ahead log is cut back to this size after a checkpoint. */
 export const writeAheadLogBytesMax = reservedBytesOf(capacityBytesMax).log;
-/** Pages of the log after which SQLite carries them over into the database, and everything waits for the disk twice. */
+/**
+ * Pages of the log after which SQLite carries them over into the database, and everything waits for the disk
+ * twice.
+ */
 export const checkpointPages = 4_000;
 /** After this many flushed transactions the log is carried over, and written again from its start. */
 export const rewindAfterWrites = 16;
@@ -71,11 +89,16 @@ export const rewindAfterWrites = 16;
 /** Attempts at a failing read, without a pause between them. */
 export const readAttemptsMax = 3;
 
-/** A starting node asks for the directory lock this often, this long each time, before it gives up without knowing the holder. */
+/**
+ * A starting node asks for the directory lock this often, this long each time, before it gives up without
+ * knowing the holder.
+ */
 export const lockAttemptsMax = 20;
 export const lockAttemptTimeoutMs = 50;
 
-/** Clamps a caller's limit to an integer from 0 to `most`. SQLite would read a negative limit as unlimited. */
+/**
+ * Clamps a caller's limit to an integer from 0 to `most`. SQLite would read a negative limit as unlimited.
+ */
 export function boundedLimit(limit: number, most: number): number {
   return Math.max(0, Math.min(Math.trunc(limit), most));
 }

@@ -1,7 +1,7 @@
 /**
- * One process per data directory. The lock is an exclusive transaction on a small database of its own, held for
- * the life of the process: the kernel lets go of it when the process dies, however it dies. `lock.pid` beside it
- * only names the holder.
+ * One process per data directory. The lock is an exclusive transaction on a small database of its own, held
+ * for the life of the process: the kernel lets go of it when the process dies, however it dies. `lock.pid`
+ * beside it only names the holder.
  */
 import { chmodSync, renameSync, rmSync, truncateSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,8 +30,8 @@ export interface DirectoryLock {
 }
 
 /**
- * Creates the directory if necessary and locks it. Throws `locked_by_process` with `{ pid }`, which is null when the
- * lock's owner is unknown.
+ * Creates the directory if necessary and locks it. Throws `locked_by_process` with `{ pid }`, which is null
+ * when the lock's owner is unknown.
  */
 // g[impl store.one-process]
 export function lockDirectory(directory: string, log?: StoreLog): DirectoryLock {
@@ -54,10 +54,14 @@ export function lockDirectory(directory: string, log?: StoreLog): DirectoryLock 
 }
 
 // g[impl healing.made-again]
-/** SQLite takes its lock before it reads the file, so a file that it calls damaged has no holder, and is emptied. */
+/**
+ * SQLite takes its lock before it reads the file, so a file that it calls damaged has no holder, and is
+ * emptied.
+ */
 function openLock(directory: string, mayRecreate = true): SqliteDatabase.Database {
   const path = join(directory, 'lock.db');
-  // No file function may open lock.db while it is locked: closing such a descriptor would drop the locks of this process.
+  // No file function may open lock.db while it is locked: closing such a descriptor would drop the locks of
+  // this process.
   const database = openSqlite(path, { timeout: lockAttemptTimeoutMs });
   try {
     chmodSync(path, 0o600);

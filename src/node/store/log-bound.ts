@@ -14,8 +14,8 @@ interface BoundedLog {
 
 // g[impl store.log-bytes]
 /**
- * Returns the function that deletes the oldest rows. Call it in the transaction that appended rows, with their number. The newest
- * row always stays, and stays whole.
+ * Returns the function that deletes the oldest rows. Call it in the transaction that appended rows, with
+ * their number. The newest row always stays, and stays whole.
  */
 export function logPruner(
   connection: Writer,
@@ -27,7 +27,10 @@ export function logPruner(
     `SELECT sequence, ${size} AS bytes FROM ${table} ORDER BY sequence DESC ${limitSql}`,
   );
   const dropUpTo = connection.prepare(`DELETE FROM ${table} WHERE sequence <= ?`);
-  /** Bytes by sequence, as a ring. A running total would be wrong after a rollback; here the next row overwrites the lost one. */
+  /**
+   * Bytes by sequence, as a ring. A running total would be wrong after a rollback; here the next row
+   * overwrites the lost one.
+   */
   const sizes: number[] = [];
 
   /** Returns the newest sequence. */
@@ -37,7 +40,8 @@ export function logPruner(
     return rows[0]?.sequence ?? 0;
   }
 
-  // Old rows are read now, outside any transaction: a damaged page among them would fail the write, and with it a publish.
+  // Old rows are read now, outside any transaction: a damaged page among them would fail the write, and with
+  // it a publish.
   damage.readable(table, [rowsMax], () => 'the sizes of all rows', measure);
 
   return (appended) => {

@@ -1,7 +1,7 @@
 /**
- * Flushes SQLite's write-ahead log some time after unflushed commits. Such a commit survives a killed process at
- * once, and a power failure after the flush: SQLite recovers the database from the log, and flushes the log before
- * it copies pages.
+ * Flushes SQLite's write-ahead log some time after unflushed commits. Such a commit survives a killed process
+ * at once, and a power failure after the flush: SQLite recovers the database from the log, and flushes the
+ * log before it copies pages.
  */
 import { closeSync, fdatasync, openSync } from 'node:fs';
 import type { Clock } from '../ports/clock.ts';

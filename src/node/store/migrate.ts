@@ -1,4 +1,7 @@
-/** Brings a database to the newest schema, one numbered file at a time. `PRAGMA user_version` counts those that ran. */
+/**
+ * Brings a database to the newest schema, one numbered file at a time. `PRAGMA user_version` counts those
+ * that ran.
+ */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import type { SqlConnection } from './database.ts';
@@ -13,12 +16,15 @@ export interface Migration {
   readonly sql: string;
 }
 
-/** This migration only makes an index that saves time, and reads every stored version for it. No later migration may rely on it. */
+/**
+ * This migration only makes an index that saves time, and reads every stored version for it. No later
+ * migration may rely on it.
+ */
 const headsIndex = { version: 34, name: 'grove_version_heads' };
 
 /**
- * Runs what is missing, each migration in a transaction of its own: a crash between two leaves a database of an
- * earlier version, which the next start brings on.
+ * Runs what is missing, each migration in a transaction of its own: a crash between two leaves a database of
+ * an earlier version, which the next start brings on.
  */
 // g[impl store.migrations]
 export function migrate(connection: SqlConnection, migrations: readonly Migration[], log?: StoreLog): void {
@@ -35,7 +41,10 @@ export function migrate(connection: SqlConnection, migrations: readonly Migratio
   if (indexing !== undefined) makeHeadsIndex(connection, indexing, log);
 }
 
-/** A leader with a damaged page in an old version must start, so it goes without the index until a start can make it. */
+/**
+ * A leader with a damaged page in an old version must start, so it goes without the index until a start can
+ * make it.
+ */
 function makeHeadsIndex(connection: SqlConnection, { sql }: Migration, log?: StoreLog): void {
   if (connection.prepare('SELECT 1 FROM sqlite_schema WHERE name = ?').get(headsIndex.name)) return;
   try {
@@ -85,7 +94,10 @@ export function readMigrations(directory: string = migrationsDirectory()): reado
   });
 }
 
-/** The package's `migrations/` directory, found from the sources and from the build. Above a bundle lies another program's package. */
+/**
+ * The package's `migrations/` directory, found from the sources and from the build. Above a bundle lies
+ * another program's package.
+ */
 export function migrationsDirectory(): string {
   // Another program's bundle in CommonJS may have an empty `import.meta`.
   let directory = import.meta.dirname ?? sep;

@@ -35,9 +35,15 @@ export interface StoreExtension<Tables extends object = object> {
   recoveryState(store: NodeStore & Tables, own: LocalState): LocalState;
   /** What a recovery file has of its decisions, as JSON. A change of them is written at once. */
   decisionsIn(recoveryState: LocalState): unknown;
-  /** Puts its part of a recovery file into a database that may lack it, and adds what is lost to the note of the healing. */
+  /**
+   * Puts its part of a recovery file into a database that may lack it, and adds what is lost to the note of
+   * the healing.
+   */
   restore(store: NodeStore & Tables, recoveryState: HealableState | LeaderState, rows: SavedRows): void;
-  /** The step that takes back what a healing has lost and the damaged copy `saved` holds; null if it holds nothing of that. */
+  /**
+   * The step that takes back what a healing has lost and the damaged copy `saved` holds; null if it holds
+   * nothing of that.
+   */
   findLost(store: NodeStore & Tables, saved: NodeStore & Tables): ((at: string) => void) | null;
   /** Work is under way that only an emergency may interrupt by opening the database again. */
   isBusy(store: NodeStore & Tables): boolean;

@@ -1,4 +1,7 @@
-/** Opens a database with better-sqlite3, which loads its binary at the first opening, and says what to do when that fails. */
+/**
+ * Opens a database with better-sqlite3, which loads its binary at the first opening, and says what to do when
+ * that fails.
+ */
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -6,7 +9,9 @@ import SqliteDatabase from 'better-sqlite3';
 import { isCode } from '../../support/files/index.ts';
 
 // g[impl store.errors]
-/** A binary that does not load is no `StoreError`: the disk and the data are sound, and must not be healed. */
+/**
+ * A binary that does not load is no `StoreError`: the disk and the data are sound, and must not be healed.
+ */
 export function openSqlite(
   content: string | Buffer,
   options: SqliteDatabase.Options,

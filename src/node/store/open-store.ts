@@ -1,4 +1,6 @@
-/** Opens a node's database: takes the directory, checks and migrates the schema, and hands out the store port. */
+/**
+ * Opens a node's database: takes the directory, checks and migrates the schema, and hands out the store port.
+ */
 
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -42,7 +44,10 @@ export interface OpenStoreOptions<Tables extends object = object> {
   /** For commits that are flushed later. Without it every commit waits for the disk. */
   readonly clock?: LogFlushOptions['clock'];
   readonly flushFile?: FlushFile;
-  /** Checks what is read of payloads, and repairs them when the database is opened. Without it the disk is believed. */
+  /**
+   * Checks what is read of payloads, and repairs them when the database is opened. Without it the disk is
+   * believed.
+   */
   readonly verify?: VerifySignature;
   /** The directory was in use before: an empty database is then one that the disk lost. */
   readonly isUsed?: boolean;
@@ -54,7 +59,9 @@ export interface OpenStoreOptions<Tables extends object = object> {
 
 const inMemory = ':memory:';
 
-/** A store that is opened by itself keeps no recovery file. `HealingStore` brings the care of a running node. */
+/**
+ * A store that is opened by itself keeps no recovery file. `HealingStore` brings the care of a running node.
+ */
 const plainCare: NodeStore['care'] = {
   condition: () => ({ disk: null, unwritable: null, damage: null, healed: null }),
   watch: () => () => {},
@@ -154,7 +161,9 @@ function connect(options: OpenStoreOptions): Connections {
 }
 
 // g[impl store.empty]
-/** SQLite would take an empty file for a new database, and the node would have left its grove without a word. */
+/**
+ * SQLite would take an empty file for a new database, and the node would have left its grove without a word.
+ */
 function refuseEmpty(path: string): void {
   if (statSync(path, { throwIfNoEntry: false })?.size !== 0) return;
   throw new StoreError(

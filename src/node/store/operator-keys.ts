@@ -1,4 +1,6 @@
-/** `operator_keys`: the keys that may use the operator interface. `key_makings`: what each of them has made. */
+/**
+ * `operator_keys`: the keys that may use the operator interface. `key_makings`: what each of them has made.
+ */
 import type { Making } from '../ports/key-makings.ts';
 import type { SqlConnection } from './database.ts';
 import { operatorKeyRowsMax } from './limits.ts';
@@ -16,8 +18,8 @@ export interface OperatorKeyStore {
   /** Ascending by fingerprint. */
   list(): readonly OperatorKey[];
   /**
-   * Adds a key, or changes the label of a known one. Without `role` a new key is `admin`, and a known key keeps its
-   * role. Durable when it returns. Throws a `RangeError` beyond 1,024 keys.
+   * Adds a key, or changes the label of a known one. Without `role` a new key is `admin`, and a known key
+   * keeps its role. Durable when it returns. Throws a `RangeError` beyond 1,024 keys.
    */
   authorise(key: {
     readonly fingerprint: string;

@@ -1,4 +1,7 @@
-/** `grove_params` and `grove_facts`: the node's own values in the current payload, each row with the number at which it last changed. */
+/**
+ * `grove_params` and `grove_facts`: the node's own values in the current payload, each row with the number at
+ * which it last changed.
+ */
 import type { ParamRow } from '../ports/store.ts';
 import type { Param } from '../protocol/types.ts';
 import type { SqlConnection } from './database.ts';
@@ -9,7 +12,9 @@ export interface ParamsTable {
   param(name: string): ParamRow | undefined;
   /** The same list until a param of that kind changes. */
   ofKind(kind: Param['kind']): readonly ParamRow[];
-  /** Makes the rows say what the payload numbered `seq` says, writing those that differ. Returns their names. */
+  /**
+   * Makes the rows say what the payload numbered `seq` says, writing those that differ. Returns their names.
+   */
   project(params: readonly Param[], seq: number): readonly string[];
   /** What was projected last may have been taken back: read the rows anew. */
   reread(): void;

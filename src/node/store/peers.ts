@@ -1,4 +1,6 @@
-/** `grove_peers`: the address book. Labels come from the payload, addresses from links, operators and hints. */
+/**
+ * `grove_peers`: the address book. Labels come from the payload, addresses from links, operators and hints.
+ */
 import type { AddressRow, GroveStore, PeerRow } from '../ports/store.ts';
 import type { Member } from '../protocol/types.ts';
 import type { Connections, SqlConnection } from './database.ts';
@@ -11,8 +13,8 @@ type PeerColumns = Omit<PeerRow, 'addresses'> & { readonly addresses: string };
 export interface PeersTable extends Pick<GroveStore, 'peers'>, Writes<'savePeers'> {
   reachedPeers(): readonly PeerRow[];
   /**
-   * Part of a payload's transaction: members get rows with their labels. Removed ones lose the label, and keep their
-   * addresses for the case that they are invited again.
+   * Part of a payload's transaction: members get rows with their labels. Removed ones lose the label, and
+   * keep their addresses for the case that they are invited again.
    */
   followPayload(members: readonly Member[], removed: readonly string[]): void;
 }
@@ -79,7 +81,8 @@ function payloadFollower(durable: SqlConnection): PeersTable['followPayload'] {
 }
 
 /**
- * Limits the number of addresses: hints are dropped first and configured addresses last. Otherwise the order stays.
+ * Limits the number of addresses: hints are dropped first and configured addresses last. Otherwise the order
+ * stays.
  */
 function boundAddresses(addresses: readonly AddressRow[]): readonly AddressRow[] {
   const plain = addresses.map(({ address, source, reach }) => ({ address, source, ...(reach && { reach }) }));

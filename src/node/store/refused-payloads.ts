@@ -1,6 +1,6 @@
 /**
- * `grove_refused_payloads`: hashes of refused payloads with an expiry time, so that the node does not request them
- * again.
+ * `grove_refused_payloads`: hashes of refused payloads with an expiry time, so that the node does not request
+ * them again.
  */
 import type { GroveStore, RefusedPayload } from '../ports/store.ts';
 import { assert, refusedPayloadsMax } from '../protocol/index.ts';

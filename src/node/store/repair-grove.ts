@@ -1,7 +1,7 @@
 /**
- * Checks the stored grove when a database is opened: the payload in force, the history and the projected params. A damaged
- * payload is replaced by its second copy on the same disk, or else by the newest authentic one of the history; members send
- * what is newer.
+ * Checks the stored grove when a database is opened: the payload in force, the history and the projected
+ * params. A damaged payload is replaced by its second copy on the same disk, or else by the newest authentic
+ * one of the history; members send what is newer.
  */
 
 import type { GroveRepair, PayloadCommit, StoredVersion } from '../ports/store.ts';
@@ -45,8 +45,8 @@ export function repairGrove(
   const version = versionOf(payload, payload.seq, base.version.hash);
   const isCurrentSound = current !== null && agrees(stored, payload, version);
   const lost = current === null ? lostVersion(stored, version) : null;
-  // With levels the rows depend on the node's key, so the node restores them itself when it starts. A removed node has the rows of
-  // an earlier payload.
+  // With levels the rows depend on the node's key, so the node restores them itself when it starts. A removed
+  // node has the rows of an earlier payload.
   const isGroveLevel = !usesLevels(payload) && tables.membership.state()?.revokedAtSeq === null;
   const areRowsSound = !isGroveLevel || isProjected(tables.params.params(), paramRows(payload));
 
@@ -78,8 +78,8 @@ export function repairGrove(
 }
 
 /**
- * Removes a stored leader key that does not match the leader's fingerprint, because it verifies nothing. The node then
- * starts as from a database without leader keys, and learns the key from the next payload.
+ * Removes a stored leader key that does not match the leader's fingerprint, because it verifies nothing. The
+ * node then starts as from a database without leader keys, and learns the key from the next payload.
  */
 function forgetDamagedKey(tables: GroveTables, { leaderFingerprint }: CurrentVersion): void {
   const key = tables.membership.leaderKey();

@@ -1,4 +1,6 @@
-/** `grove_replaced`: payloads that the grove may have gone on without, until the leader has dealt with them. */
+/**
+ * `grove_replaced`: payloads that the grove may have gone on without, until the leader has dealt with them.
+ */
 import type { ReplacedRow, ReplacedState, ReplacedStore } from '../ports/replaced-store.ts';
 import type { UndoneChanges } from '../protocol/index.ts';
 import type { DamageReport } from './damage.ts';

@@ -23,7 +23,8 @@ export interface ReportsTable extends Pick<GroveStore, 'reports'>, Writes<'keepR
 
 // g[impl store.reports]
 export function reportsTable({ durable, relaxed }: Connections, damage: DamageReport): ReportsTable {
-  // Only members have a label in the address book: a report that was written after its author was removed is none.
+  // Only members have a label in the address book: a report that was written after its author was removed is
+  // none.
   const select = relaxed.prepare<ReportColumns>(
     `SELECT fingerprint, report_json, chunks_json, heard_at, since, first_seq FROM grove_reports
        JOIN grove_peers USING (fingerprint) WHERE label IS NOT NULL ORDER BY fingerprint`,

@@ -1,4 +1,7 @@
-/** The error that the store throws when the disk or the database fails, and its conversion from SQLite's errors. */
+/**
+ * The error that the store throws when the disk or the database fails, and its conversion from SQLite's
+ * errors.
+ */
 import type { StoreErrorCode } from '../ports/store.ts';
 import { isError } from '../protocol/index.ts';
 import type { JsonObject } from '../protocol/types.ts';
@@ -10,8 +13,8 @@ interface StoreErrorOptions {
 }
 
 /**
- * Thrown when the disk or the database fails. The failed call changed nothing. `message` tells the operator what to
- * do, and `details` has the numbers.
+ * Thrown when the disk or the database fails. The failed call changed nothing. `message` tells the operator
+ * what to do, and `details` has the numbers.
  */
 export class StoreError extends Error {
   override readonly name = 'StoreError';
@@ -26,7 +29,10 @@ export class StoreError extends Error {
 }
 
 // g[impl store.errors] g[impl store.disk-full]
-/** Runs `body`; what SQLite or the file system throws comes out as a `StoreError`, our own mistakes as they are. */
+/**
+ * Runs `body`; what SQLite or the file system throws comes out as a `StoreError`, our own mistakes as they
+ * are.
+ */
 export function wrapErrors<Result>(path: string, body: () => Result): Result {
   try {
     return body();
@@ -49,12 +55,18 @@ export function toStoreError(error: unknown, path: string): unknown {
   });
 }
 
-/** By name, because the binary is loaded once for a process, and throws the class of the first sandbox that loaded it. */
+/**
+ * By name, because the binary is loaded once for a process, and throws the class of the first sandbox that
+ * loaded it.
+ */
 export function isSqliteError(error: unknown): error is Error & { readonly code: string } {
   return isError(error) && error.name === 'SqliteError';
 }
 
-/** Whether the error is an I/O error of a read, which does not prove damage. SQLite reports any EIO of a read as `CORRUPTFS`. */
+/**
+ * Whether the error is an I/O error of a read, which does not prove damage. SQLite reports any EIO of a read
+ * as `CORRUPTFS`.
+ */
 export function isReadError({ details }: StoreError): boolean {
   return /^(EIO|SQLITE_IOERR_(READ|CORRUPTFS))$/.test(String(details.reason));
 }
@@ -65,7 +77,10 @@ export function mayBeDamage(error: unknown): error is StoreError {
 }
 
 // g[impl healing.read-errors]
-/** Retries a step that meets damage or a read error. If any attempt had a read error, that is thrown, because the damage is then unproven. */
+/**
+ * Retries a step that meets damage or a read error. If any attempt had a read error, that is thrown, because
+ * the damage is then unproven.
+ */
 export function withRereads<Result>(step: () => Result): Result {
   let readError: StoreError | null = null;
   for (let attempt = 1; ; attempt += 1) {
@@ -92,14 +107,20 @@ export function unlessFailing<Result>(
   }
 }
 
-/** For a finding of `integrity_check`, which reports a failed read among the damage, with SQLite's code 266 or 8458 or without a code. */
+/**
+ * For a finding of `integrity_check`, which reports a failed read among the damage, with SQLite's code 266 or
+ * 8458 or without a code.
+ */
 export function checkError(path: string, finding: string): StoreError {
   if (/failed to get page|error code=(266|8458)\b/.test(finding))
     return new StoreError('io', advice('io', path, 'EIO'), { details: { path, reason: 'EIO' } });
   return new StoreError('corrupt', `${path} is damaged: ${finding}`, { details: { path, reason: finding } });
 }
 
-/** Extended result codes start with the name of their family. Null: not the disk's fault but ours (a constraint, a bad statement). */
+/**
+ * Extended result codes start with the name of their family. Null: not the disk's fault but ours (a
+ * constraint, a bad statement).
+ */
 function classify(code: string): StoreErrorCode | null {
   // The file shared by readers cannot grow: on a full disk the first thing that fails.
   if (/^(SQLITE_FULL|SQLITE_IOERR_SHMSIZE|ENOSPC|EDQUOT)/.test(code)) return 'disk_full';

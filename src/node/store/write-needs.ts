@@ -1,6 +1,6 @@
 /**
- * Each method of the store is declared beside its implementation: as a read, or as a write with what it needs. `HealingStore` acts on
- * that. Whether a write waits for the disk is a matter of its connection.
+ * Each method of the store is declared beside its implementation: as a read, or as a write with what it
+ * needs. `HealingStore` acts on that. Whether a write waits for the disk is a matter of its connection.
  */
 import type { GroveStore } from '../ports/store.ts';
 

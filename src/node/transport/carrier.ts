@@ -1,4 +1,7 @@
-/** The interface of a carrier: QUIC over UDP, or TLS over TCP. An endpoint uses one or both carriers on the same ports. */
+/**
+ * The interface of a carrier: QUIC over UDP, or TLS over TCP. An endpoint uses one or both carriers on the
+ * same ports.
+ */
 import type { Address } from '../protocol/index.ts';
 import type { ListenAddress } from './listen-address.ts';
 import type { CarrierName } from './types.ts';
@@ -13,7 +16,10 @@ export interface WireTarget {
   readonly isUnpinned?: boolean;
   /** The path may drop long packets. */
   readonly isNarrow?: boolean;
-  /** The system cannot reach that address, by its error code; `detail` where the code says too little. Never called synchronously. */
+  /**
+   * The system cannot reach that address, by its error code; `detail` where the code says too little. Never
+   * called synchronously.
+   */
   unreachable(code: string, detail?: string): void;
 }
 

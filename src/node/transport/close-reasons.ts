@@ -14,7 +14,10 @@ const connectionRefused = 0x2;
 
 const protocolNotOffered = 'the peer does not offer this protocol';
 
-/** The reason that goes with `ok` when a connection is given up for the other carrier. The dialler acts on this very text. */
+/**
+ * The reason that goes with `ok` when a connection is given up for the other carrier. The dialler acts on
+ * this very text.
+ */
 export const longPacketsReason = 'long-packets-dropped';
 
 const tlsAlerts: { readonly [alert: number]: string } = {

@@ -2,8 +2,8 @@
  * One connection on either carrier: its handshake, streams, keep-alives and close. The callback `established`
  * decides about trust, before any stream is used.
  *
- * States: handshaking → open → flushing → closing → lingering → gone. A lingering connection has reported its close
- * to the program, and only repeats the close message for a peer that missed it.
+ * States: handshaking → open → flushing → closing → lingering → gone. A lingering connection has reported its
+ * close to the program, and only repeats the close message for a peer that missed it.
  */
 import type { LinkClosed } from '../ports/transport.ts';
 import { closeCodes } from '../protocol/index.ts';
@@ -347,8 +347,8 @@ export class CarriedConnection implements Connection {
   }
 
   /**
-   * One timer for the carrier's deadline and ours. A timer that is set for a slightly earlier time stays and checks again when
-   * it fires, because that is cheaper than a new timer for every packet.
+   * One timer for the carrier's deadline and ours. A timer that is set for a slightly earlier time stays and
+   * checks again when it fires, because that is cheaper than a new timer for every packet.
    */
   #setTimer(): void {
     const wire = this.#wire;
@@ -394,8 +394,8 @@ export class CarriedConnection implements Connection {
   }
 
   /**
-   * When to ask for a sign of life: a little earlier than the interval says, at a moment many connections share,
-   * so that an idle node wakes up once for all of them.
+   * When to ask for a sign of life: a little earlier than the interval says, at a moment many connections
+   * share, so that an idle node wakes up once for all of them.
    */
   #keepAliveDue(): number {
     const grid = this.#options.limits.keepAliveMs / keepAliveMomentsPerInterval;

@@ -20,8 +20,8 @@ const guestInterface = /^(?:docker|br-[0-9a-f]{12}|podman|virbr|lx[cd]br|incusbr
 
 // t[impl listen.dialable]
 /**
- * Advertised names first, then advertised addresses, then the bound ones; a wildcard stands for the machine's own
- * addresses. No duplicates.
+ * Advertised names first, then advertised addresses, then the bound ones; a wildcard stands for the machine's
+ * own addresses. No duplicates.
  */
 export function dialableAddresses(
   listening: readonly string[],
@@ -56,8 +56,8 @@ function ownAddresses(family: 4 | 6, port: number): readonly string[] {
 }
 
 /**
- * IPv6 privacy addresses end within days, and the system lists them first, so a member that was off would remember no other.
- * The list is empty on a machine without a lasting IPv6 address.
+ * IPv6 privacy addresses end within days, and the system lists them first, so a member that was off would
+ * remember no other. The list is empty on a machine without a lasting IPv6 address.
  */
 function temporaryAddresses(): readonly string[] {
   // Address, interface, length of the prefix, the global scope, flags.
@@ -70,8 +70,8 @@ function temporaryAddresses(): readonly string[] {
 }
 
 /**
- * Sorts interfaces with a default route first: peers get only the first few addresses, and the system lists interfaces in order of
- * creation.
+ * Sorts interfaces with a default route first: peers get only the first few addresses, and the system lists
+ * interfaces in order of creation.
  */
 function uplinksFirst() {
   const uplinks = defaultRouteInterfaces();

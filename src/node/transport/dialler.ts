@@ -1,7 +1,7 @@
 /**
- * Dials other nodes, each with one protocol and one expected fingerprint. QUIC starts first. TCP joins after a
- * moment, or at once where QUIC failed the last time. The first connection wins. Where a path dropped long datagrams,
- * TCP starts first and has half of the dial's time to itself.
+ * Dials other nodes, each with one protocol and one expected fingerprint. QUIC starts first. TCP joins after
+ * a moment, or at once where QUIC failed the last time. The first connection wins. Where a path dropped long
+ * datagrams, TCP starts first and has half of the dial's time to itself.
  */
 import type { DialFailure, LinkClosed } from '../ports/transport.ts';
 import { closeCodes, parseAddress, printable } from '../protocol/index.ts';
@@ -292,8 +292,8 @@ class Dial {
 }
 
 /**
- * Whether the answer came from a Grove node, which the other carrier would reach as well. A failed TLS handshake
- * over TCP proves little, because many programs speak TLS, and some networks answer for others.
+ * Whether the answer came from a Grove node, which the other carrier would reach as well. A failed TLS
+ * handshake over TCP proves little, because many programs speak TLS, and some networks answer for others.
  */
 function isAnswer({ name }: Route, { kind }: DialFailure): boolean {
   return kind === 'wrong_fingerprint' || kind === 'refused' || (kind === 'tls' && name === 'quic');

@@ -1,4 +1,6 @@
-/** The shared state of an endpoint's parts: its key, limits, protocols, and all connections of both carriers. */
+/**
+ * The shared state of an endpoint's parts: its key, limits, protocols, and all connections of both carriers.
+ */
 import { CarriedConnection, type ConnectionOptions } from './connection.ts';
 import { HandshakeLimits } from './handshake-limits.ts';
 import type { Identity } from './identity.ts';
@@ -10,7 +12,9 @@ import { SharedTimer } from './shared-timer.ts';
 import type { CountedTimers } from './timers.ts';
 import { TurnQueue } from './turn-queue.ts';
 
-/** QUIC's default `max_ack_delay`, which is part of every retransmission time-out (RFC 9002, section 6.2.1). */
+/**
+ * QUIC's default `max_ack_delay`, which is part of every retransmission time-out (RFC 9002, section 6.2.1).
+ */
 const acknowledgementDelayMsMax = 25;
 
 interface CoreOptions {

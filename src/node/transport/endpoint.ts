@@ -1,6 +1,6 @@
 /**
- * The node's one endpoint: the same addresses and ports on QUIC and on TCP, shared by every protocol and every dial. The
- * carriers bring connections, `Gate` lets them in, `Dialler` makes ours.
+ * The node's one endpoint: the same addresses and ports on QUIC and on TCP, shared by every protocol and
+ * every dial. The carriers bring connections, `Gate` lets them in, `Dialler` makes ours.
  */
 import { errorCode } from '../../support/files/index.ts';
 import type { DialFailure } from '../ports/transport.ts';
@@ -30,8 +30,8 @@ import type {
 export interface EndpointOptions {
   readonly identity: Identity;
   /**
-   * Listening addresses as `ip:port` or `[ip]:port`, from one to `listenMax`. Port 0 means any free port. `[::]`
-   * also accepts IPv4.
+   * Listening addresses as `ip:port` or `[ip]:port`, from one to `listenMax`. Port 0 means any free port.
+   * `[::]` also accepts IPv4.
    */
   readonly listen: readonly string[];
   /** False: QUIC is not used, neither to listen nor to dial. */
@@ -40,7 +40,10 @@ export interface EndpointOptions {
   readonly tcp?: boolean;
   /** `http://HOST:PORT`: dials over TCP go through this HTTP proxy, which also looks up their names. */
   readonly proxy?: string | undefined;
-  /** True for an endpoint that serves no protocol: it does not listen on TCP, which needs no socket of its own to dial. */
+  /**
+   * True for an endpoint that serves no protocol: it does not listen on TCP, which needs no socket of its own
+   * to dial.
+   */
   readonly dialsOnly?: boolean;
   readonly limits?: Partial<TransportLimits>;
   readonly log?: TransportLog;
@@ -52,7 +55,10 @@ export const listenMax = 16;
 /** How often a free UDP port is looked for whose number is free on TCP as well. */
 const freePortTriesMax = 16;
 
-/** Loads the carriers and binds the sockets. Throws `ListenError` when an address cannot be bound; none is left bound then. */
+/**
+ * Loads the carriers and binds the sockets. Throws `ListenError` when an address cannot be bound; none is
+ * left bound then.
+ */
 export async function createEndpoint(options: EndpointOptions): Promise<Endpoint> {
   if (options.listen.length === 0 || options.listen.length > listenMax)
     throw new RangeError(`1 to ${listenMax} listen addresses`);
@@ -229,9 +235,9 @@ let loading: Promise<Result<QuicModule, string>> | null = null;
 
 // t[impl carrier.optional]
 /**
- * Loads the optional QUIC package, which has binaries for some systems only. It is loaded when an endpoint starts,
- * so that programs without one do not need it.
- * Gives the carrier's code, or why this machine has no QUIC. Tried once in the life of the process.
+ * Loads the optional QUIC package, which has binaries for some systems only. It is loaded when an endpoint
+ * starts, so that programs without one do not need it. Gives the carrier's code, or why this machine has no
+ * QUIC. Tried once in the life of the process.
  */
 function loadQuic(): Promise<Result<QuicModule, string>> {
   loading ??= load();

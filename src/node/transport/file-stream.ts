@@ -1,8 +1,10 @@
 /**
- * The second stream of a link, which carries the frames of files. Each frame follows its length, four bytes big-endian.
+ * The second stream of a link, which carries the frames of files. Each frame follows its length, four bytes
+ * big-endian.
  *
- * Only the dialler opens the stream, and begins it with the byte `opening`. The stream can overtake the dialler's hello, so the acceptor
- * knows it by that byte, and reads no further until the node asks for frames.
+ * Only the dialler opens the stream, and begins it with the byte `opening`. The stream can overtake the
+ * dialler's hello, so the acceptor knows it by that byte, and reads no further until the node asks for
+ * frames.
  */
 
 import type { FileChannel, FileHandler } from '../ports/transport.ts';

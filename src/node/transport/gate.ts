@@ -1,6 +1,6 @@
 /**
- * Admits inbound connections of every carrier: limits the handshakes in progress, then asks the trust set of the
- * requested protocol about the peer's key.
+ * Admits inbound connections of every carrier: limits the handshakes in progress, then asks the trust set of
+ * the requested protocol about the peer's key.
  */
 import type { LinkClosed } from '../ports/transport.ts';
 import { closeCodes } from '../protocol/index.ts';
@@ -69,7 +69,9 @@ export class Gate {
   }
 }
 
-/** Whether the close counts as a refusal. Time-outs, dropped handshakes and the stop of this endpoint do not. */
+/**
+ * Whether the close counts as a refusal. Time-outs, dropped handshakes and the stop of this endpoint do not.
+ */
 function isRefusal(end: LinkClosed): boolean {
   return end.code !== null && end !== givesWay && !(end.by === 'us' && end.code === closeCodes.shuttingDown);
 }

@@ -1,4 +1,6 @@
-/** One link: lines over the first stream of a connection, in order, bounded both ways, with an orderly end. */
+/**
+ * One link: lines over the first stream of a connection, in order, bounded both ways, with an orderly end.
+ */
 import type { FileHandler, Link, LinkClosed, LinkHandler } from '../ports/transport.ts';
 import {
   bufferedBytesMaxFor,
@@ -29,7 +31,10 @@ export interface LinkSettings {
 
 /** The accepting side waits this much longer, so that normally the dialler renews, which then dials. */
 const inboundRenewalFactor = 1.125;
-/** Datagrams that bring no line end a link too. They count for more than their lines, so the bound is wider, and has a minimum. */
+/**
+ * Datagrams that bring no line end a link too. They count for more than their lines, so the bound is wider,
+ * and has a minimum.
+ */
 const wearFactor = 2;
 const wearBytesMin = 65_536;
 /** Hellos are shorter. They do not count as progress, or a peer could stretch a time-out by announcing. */
@@ -113,7 +118,10 @@ export class GroveLink implements Link {
     return this.#lines.pendingBytes + this.#heldBytes;
   }
 
-  /** The carrier cannot tell the stream of the bytes that it holds. So they count for no line while files arrive. */
+  /**
+   * The carrier cannot tell the stream of the bytes that it holds. So they count for no line while files
+   * arrive.
+   */
   get #heldBytes(): number {
     return this.#files?.hasReceivedWithin(this.#settings.stallMs) ? 0 : this.#connection.heldBytes;
   }
@@ -131,7 +139,8 @@ export class GroveLink implements Link {
     if (this.#closing || this.#end !== null) return false;
     this.#longestLineBytes = Math.max(line.length, this.waitingBytes === 0 ? 0 : this.#longestLineBytes);
     const packed = this.#packer?.pack(line);
-    // Nothing follows a short version that would reveal its loss, and QUIC would resend it only after a time-out.
+    // Nothing follows a short version that would reveal its loss, and QUIC would resend it only after a
+    // time-out.
     if ((packed ?? line).length <= repeatedLineBytesMax && peekType(line) === 'version')
       this.#connection.repeatNextDatagram();
     const bytesMax = bufferedBytesMaxFor(this.#longestLineBytes);
@@ -218,7 +227,10 @@ export class GroveLink implements Link {
   }
 
   // t[impl link.stalled]
-  /** The peer's keep-alives hold a connection open in which a line never ends. Over a new link the line is sent again. */
+  /**
+   * The peer's keep-alives hold a connection open in which a line never ends. Over a new link the line is
+   * sent again.
+   */
   #watchArrival(): void {
     this.#stallTimer = null;
     if (this.#lines.pendingBytes === 0 || this.#closing || this.#end !== null) return;
@@ -244,8 +256,8 @@ export class GroveLink implements Link {
     this.#closing = true;
     this.#stream.end();
     this.#closeWith = { code: closeCodes.ok, reason: 'the peer finished' };
-    // Waits twice the grace period, because the peer's close reason arrives after the end of its stream and explains
-    // more than a time-out.
+    // Waits twice the grace period, because the peer's close reason arrives after the end of its stream and
+    // explains more than a time-out.
     const { timers, closeGraceMs } = this.#settings;
     this.#graceTimer = timers.setTimeout(() => this.#finishClose(), closeGraceMs * 2);
   }
@@ -262,8 +274,8 @@ export class GroveLink implements Link {
   }
 
   /**
-   * A reset stream closes the link. If the whole connection closed, its reason arrives in the same turn and is used
-   * instead.
+   * A reset stream closes the link. If the whole connection closed, its reason arrives in the same turn and
+   * is used instead.
    */
   #brokeOff(reason: string): void {
     queueMicrotask(() => this.#refuse(`the stream broke off: ${reason}`));
@@ -303,7 +315,10 @@ export class GroveLink implements Link {
   }
 }
 
-/** False when more than `bufferedBytesMax` would wait. A line above the default size is not copied, so that all streams share it. */
+/**
+ * False when more than `bufferedBytesMax` would wait. A line above the default size is not copied, so that
+ * all streams share it.
+ */
 export function writeLine(stream: Stream, line: Uint8Array, bufferedBytesMax: number): boolean {
   const pieces = line.length > lineBytesMax ? [line, newline] : [Buffer.concat([line, newline])];
   return pieces.every((piece) => stream.writeNow(piece, bufferedBytesMax));

@@ -1,6 +1,6 @@
 /**
- * The links of gossip: each is a connection with one client-initiated bidirectional stream and one JSON object a
- * line. The messages are defined in `src/node/protocol`.
+ * The links of gossip: each is a connection with one client-initiated bidirectional stream and one JSON
+ * object a line. The messages are defined in `src/node/protocol`.
  */
 import type { Link, LinkTransport, TrustVerdict } from '../ports/transport.ts';
 import { closeCodes } from '../protocol/index.ts';
@@ -25,7 +25,10 @@ export interface GroveLinksOptions {
   readonly firstStreamMs?: number;
   /** Time for the peer to close its side after our last line. */
   readonly closeGraceMs?: number;
-  /** A link ends when an unfinished line gets no byte for this long. Default: the idle time-out, for which a line may be down. */
+  /**
+   * A link ends when an unfinished line gets no byte for this long. Default: the idle time-out, for which a
+   * line may be down.
+   */
   readonly stallMs?: number;
   readonly renewal?: LinkRenewal;
   readonly timers?: TransportTimers;

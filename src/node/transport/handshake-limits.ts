@@ -1,6 +1,7 @@
 /**
- * Limits handshakes in progress. Above a threshold, or above a few from one address, a client has to answer a retry
- * first, which proves its address. Proven addresses have a higher limit, because a whole site may share one address.
+ * Limits handshakes in progress. Above a threshold, or above a few from one address, a client has to answer a
+ * retry first, which proves its address. Proven addresses have a higher limit, because a whole site may share
+ * one address.
  */
 import type { TransportLimits } from './limits.ts';
 
@@ -46,8 +47,9 @@ export class HandshakeLimits {
 
   // t[impl limits.handshakes]
   /**
-   * Reserves a place for a handshake. When none is free, the oldest handshake is dropped. Honest handshakes finish
-   * within two round trips, so a flood cannot block them, whichever protocol they request. Returns its `release`.
+   * Reserves a place for a handshake. When none is free, the oldest handshake is dropped. Honest handshakes
+   * finish within two round trips, so a flood cannot block them, whichever protocol they request. Returns its
+   * `release`.
    */
   start(host: string, proven: boolean, evict: () => void): () => void {
     const group = addressGroup(host);

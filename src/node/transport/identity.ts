@@ -53,7 +53,10 @@ export function loadIdentity(dataDirectory: string): Identity {
 }
 
 // t[impl identity.file]
-/** Reads or creates a key at a path of the caller's choice, without a fingerprint file. Throws `IdentityError`. */
+/**
+ * Reads or creates a key at a path of the caller's choice, without a fingerprint file. Throws
+ * `IdentityError`.
+ */
 export function loadIdentityFile(path: string): Identity {
   return identityOf(readKeyFile(path) ?? createKeyFile(path));
 }
@@ -116,8 +119,9 @@ function readKeyFile(path: string): KeyObject | null {
 
 // t[impl identity.pkcs8-version-2]
 /**
- * Version 2 of PKCS#8 (RFC 5958) has the public key behind the private one, which not every OpenSSL reads. Rust's `ring` writes the
- * public key in an explicit tag, `ed25519-dalek` in an implicit one. An Ed25519 key comes back in version 1; anything else as it is.
+ * Version 2 of PKCS#8 (RFC 5958) has the public key behind the private one, which not every OpenSSL reads.
+ * Rust's `ring` writes the public key in an explicit tag, `ed25519-dalek` in an implicit one. An Ed25519 key
+ * comes back in version 1; anything else as it is.
  */
 function plainPkcs8(bytes: Buffer): Buffer {
   const parts = version2.exec(bytes.toString('hex'));

@@ -1,6 +1,7 @@
 /**
- * The protocol `bes.introduce/1`, the only one on which a member dials without a pinned key. The server writes one line on a
- * stream of its own, and the client closes. The client opens no stream, so a stranger gets nothing but the handshake.
+ * The protocol `bes.introduce/1`, the only one on which a member dials without a pinned key. The server
+ * writes one line on a stream of its own, and the client closes. The client opens no stream, so a stranger
+ * gets nothing but the handshake.
  */
 import type { Introduction, TrustVerdict } from '../ports/transport.ts';
 import {
@@ -83,7 +84,10 @@ export function askIntroduction(
   return () => cancel();
 }
 
-/** Reads the version that the server sends, and closes. Returns a function that cancels without calling `done`. */
+/**
+ * Reads the version that the server sends, and closes. Returns a function that cancels without calling
+ * `done`.
+ */
 function readLine(
   connection: Connection,
   timers: TransportTimers,

@@ -17,11 +17,15 @@ export const transportLimits = {
   /** How long `Endpoint.close` waits for all connections to end. */
   shutdownMs: 2_000,
 
-  /** Largest number of accepted handshakes in progress, over all protocols. Beyond it the oldest is dropped. */
+  /**
+   * Largest number of accepted handshakes in progress, over all protocols. Beyond it the oldest is dropped.
+   */
   handshakesMax: 512,
   /** Largest number from one address that has not answered a retry. The next handshake has to answer one. */
   handshakesPerUnprovenAddressMax: 8,
-  /** Largest number from one proven address, which a whole site may share. Beyond it the oldest is dropped. */
+  /**
+   * Largest number from one proven address, which a whole site may share. Beyond it the oldest is dropped.
+   */
   handshakesPerProvenAddressMax: 128,
   /** From this many handshakes in progress on, every unproven address has to answer a retry first. */
   retryThreshold: 32,
@@ -30,7 +34,10 @@ export const transportLimits = {
 
   /** Inbound connections of one fingerprint, when the protocol names no number of its own. */
   connectionsPerFingerprintMax: 2,
-  /** At that limit, a new connection replaces one that was silent for this long, which is longer than a live one is. */
+  /**
+   * At that limit, a new connection replaces one that was silent for this long, which is longer than a live
+   * one is.
+   */
   silentMs: 20_000,
   /** Dials in progress at once. */
   dialsMax: 256,
@@ -53,8 +60,8 @@ export const transportLimits = {
   connectionWindowBytesMax: 8 * 1_048_576,
   streamWindowBytesMax: 4 * 1_048_576,
 
-  // What QUIC needs anyway: a path that carries no datagrams of 1,200 bytes lets no handshake through, and one that
-  // swallows longer ones would link up and then never deliver a payload.
+  // What QUIC needs anyway: a path that carries no datagrams of 1,200 bytes lets no handshake through, and
+  // one that swallows longer ones would link up and then never deliver a payload.
   /** Payload of the UDP datagrams we send. */
   datagramBytesMax: 1_200,
   /** Datagrams a connection sends before others get their turn. */

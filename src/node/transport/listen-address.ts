@@ -1,6 +1,6 @@
 /**
- * The addresses an endpoint listens on, the same for every carrier, and which of them a dial leaves from: a peer should
- * see an address that it can dial.
+ * The addresses an endpoint listens on, the same for every carrier, and which of them a dial leaves from: a
+ * peer should see an address that it can dial.
  */
 
 import { errorCode } from '../../support/files/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Dials host names. Each dial resolves the name with the system's resolver (`/etc/hosts`, DNS, mDNS) and races the
- * addresses a moment apart. IP addresses are dialled unchanged.
+ * Dials host names. Each dial resolves the name with the system's resolver (`/etc/hosts`, DNS, mDNS) and
+ * races the addresses a moment apart. IP addresses are dialled unchanged.
  */
 
 import { errorCode, lookUpMsMax, lookUpName } from '../../support/files/index.ts';
@@ -22,7 +22,9 @@ interface NamedDialParts {
   readonly timers: TransportTimers;
   /** Default: the system's. Rejects with an error that has a `code`. */
   readonly lookUp?: (name: string, signal: AbortSignal) => Promise<readonly string[]>;
-  /** Look-ups in progress, each with the function that fails its dial. The endpoint calls them when it stops. */
+  /**
+   * Look-ups in progress, each with the function that fails its dial. The endpoint calls them when it stops.
+   */
   readonly lookUps?: Set<(failure: DialFailure) => void>;
 }
 
@@ -31,7 +33,9 @@ const addressesMax = 8;
 /** Between two addresses of one name, unless the earlier one fails sooner. */
 const staggerMs = 250;
 
-/** The time-outs of a dial that a person waits for. A time-out that the caller names also bounds the look-up. */
+/**
+ * The time-outs of a dial that a person waits for. A time-out that the caller names also bounds the look-up.
+ */
 export function commandTimeouts(ms?: number): Pick<DialTarget, 'timeoutMs' | 'lookUpMs'> {
   return { timeoutMs: ms ?? 5_000, lookUpMs: ms ?? lookUpMsMax };
 }

@@ -1,14 +1,18 @@
 /**
  * The addresses whose path may drop long packets, and to which TCP is therefore dialled with short segments.
  *
- * TCP on such a path falls silent at the first long line, because keep-alives wait behind it. Nothing tells that from an outage, so
- * every connection or dial that ends without a word is taken for a sign. A wrong guess costs some headers, for a day at most.
+ * TCP on such a path falls silent at the first long line, because keep-alives wait behind it. Nothing tells
+ * that from an outage, so every connection or dial that ends without a word is taken for a sign. A wrong
+ * guess costs some headers, for a day at most.
  */
 import type { DialFailure, LinkClosed } from '../ports/transport.ts';
 import { longPacketsReason } from './close-reasons.ts';
 import type { CarrierName, NarrowPath } from './types.ts';
 
-/** `silent`: a connection ended without a word. `relinked`: the next dial succeeded. `unanswered`: a dial ran out of time. */
+/**
+ * `silent`: a connection ended without a word. `relinked`: the next dial succeeded. `unanswered`: a dial ran
+ * out of time.
+ */
 type Sign = 'dropped-over-quic' | 'silent' | 'relinked' | 'unanswered';
 
 const addressesMax = 1_024;

@@ -1,11 +1,14 @@
 /**
- * Lines that travel deflated. Most lines repeat much of those before them: the grove's id, fingerprints, hashes and field names. So a short
- * line is deflated against the history of its link, which is the end of the short packed lines that went before it in this direction.
+ * Lines that travel deflated. Most lines repeat much of those before them: the grove's id, fingerprints,
+ * hashes and field names. So a short line is deflated against the history of its link, which is the end of
+ * the short packed lines that went before it in this direction.
  *
- * What must always hold: both ends have the same history. The stream delivers each byte once and in order, a line that was packed is written
- * or the link ends, and a new link begins with empty histories. No coder outlives a line, because a hub has a thousand links.
+ * What must always hold: both ends have the same history. The stream delivers each byte once and in order, a
+ * line that was packed is written or the link ends, and a new link begins with empty histories. No coder
+ * outlives a line, because a hub has a thousand links.
  *
- * A packed line has a head of three bytes: five set bits, with which no UTF-8 begins, and the length of the body.
+ * A packed line has a head of three bytes: five set bits, with which no UTF-8 begins, and the length of the
+ * body.
  */
 import { constants, deflateRawSync, inflateRawSync } from 'node:zlib';
 import { orElse } from '../../support/files/index.ts';
@@ -18,7 +21,9 @@ const newline = 0x0a;
 const historyBytesMax = 4_096;
 /** The size limit for a line with its newline, and for a packed body. */
 const packedBytesMax = runLineBytesMax + 1;
-/** The highest allowed compression ratio. It bounds the work that a peer can cause with a decompression bomb. */
+/**
+ * The highest allowed compression ratio. It bounds the work that a peer can cause with a decompression bomb.
+ */
 const ratioMax = 16;
 const windowBits = 13;
 /** Small tables make a coder cheap to set up. */
@@ -32,8 +37,8 @@ const sentVersions = new WeakMap<Uint8Array, { links: number; body?: Uint8Array 
 assert(packedBytesMax < 2 ** 24 - headMark, 'the length of a body fits beside the mark');
 
 /**
- * The size of packed text can betray a secret to someone who chooses other text beside it. These types have secrets only sealed.
- * A long version stays plain, because all links share its bytes.
+ * The size of packed text can betray a secret to someone who chooses other text beside it. These types have
+ * secrets only sealed. A long version stays plain, because all links share its bytes.
  */
 function isPacked(type: string | null, line: Uint8Array): boolean {
   if (type === 'run') return line.length < packedBytesMax;
@@ -44,7 +49,10 @@ function isPacked(type: string | null, line: Uint8Array): boolean {
 export class LinePacker {
   readonly #history = new History();
 
-  /** Null: send the line unpacked. A packed line must be sent before any other, because it is already part of the history. */
+  /**
+   * Null: send the line unpacked. A packed line must be sent before any other, because it is already part of
+   * the history.
+   */
   pack(line: Uint8Array): Uint8Array | null {
     const type = peekType(line);
     if (!isPacked(type, line)) return null;
@@ -64,7 +72,10 @@ export class LinePacker {
     return deflateRawSync(text, isLong ? longCoder : { ...shortCoder, dictionary: this.#history.bytes });
   }
 
-  /** A hub sends one version over all its links in one turn. Most of them share a body that refers to no history, and so fits each. */
+  /**
+   * A hub sends one version over all its links in one turn. Most of them share a body that refers to no
+   * history, and so fits each.
+   */
   #deflateVersion(line: Uint8Array, text: Uint8Array): Uint8Array {
     const sent = sentVersions.getOrInsertComputed(line, () => ({ links: 0 }));
     sent.links += 1;
@@ -81,7 +92,10 @@ interface UnpackedLines {
 }
 
 // t[impl link.packed] t[impl link.packed-bounds]
-/** Reads a stream of plain and packed lines. All text passes the splitter, so a packed line has the limits of a plain one too. */
+/**
+ * Reads a stream of plain and packed lines. All text passes the splitter, so a packed line has the limits of
+ * a plain one too.
+ */
 export class LineUnpacker {
   readonly #splitter: LineSplitter;
   readonly #history = new History();

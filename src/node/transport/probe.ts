@@ -1,6 +1,6 @@
 /**
- * Asks an unknown node for its fingerprint, which a person can then compare. The dial uses a temporary key and sends
- * no data, so the node learns nothing about the client.
+ * Asks an unknown node for its fingerprint, which a person can then compare. The dial uses a temporary key
+ * and sends no data, so the node learns nothing about the client.
  */
 import type { DialFailure } from '../ports/transport.ts';
 import { closeCodes, parseAddress } from '../protocol/index.ts';

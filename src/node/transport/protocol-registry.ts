@@ -123,7 +123,8 @@ export class ProtocolRegistry {
   }
 
   /**
-   * Judges a finished dial again if the trust set changed during it. Otherwise the expected fingerprint is enough.
+   * Judges a finished dial again if the trust set changed during it. Otherwise the expected fingerprint is
+   * enough.
    */
   stillTrusted(connection: CarriedConnection, rechecksBefore: number): boolean {
     const entry = this.#entries.get(connection.alpn);

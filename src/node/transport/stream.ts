@@ -1,6 +1,6 @@
 /**
- * One stream of a connection. Writes go to the wire at once, and a bounded buffer holds the rest. When the reader
- * pauses, flow control stops the peer.
+ * One stream of a connection. Writes go to the wire at once, and a bounded buffer holds the rest. When the
+ * reader pauses, flow control stops the peer.
  */
 import { closeCodes } from '../protocol/index.ts';
 import type { Stream, StreamHandler } from './types.ts';
@@ -14,7 +14,9 @@ export interface StreamOwner {
   reading(): boolean;
   /** Asks for a round in this turn, to deliver data or to handle a change of the stream. */
   wake(): void;
-  /** The connection sends its packets before the call returns, or at the end of this turn of the event loop. */
+  /**
+   * The connection sends its packets before the call returns, or at the end of this turn of the event loop.
+   */
   sendPackets(when: 'now' | 'this-turn'): void;
   /** Reading and writing have both ended. `broken`: the wire may still report events for it. */
   forget(stream: CarriedStream, broken: boolean): void;
@@ -240,7 +242,10 @@ export class CarriedStream implements Stream {
     }
   }
 
-  /** Delivered to the handler from the connection's next round, never from inside a call of the handler's owner. */
+  /**
+   * Delivered to the handler from the connection's next round, never from inside a call of the handler's
+   * owner.
+   */
   #break(error: unknown): void {
     if (!(error instanceof StreamBroken)) throw error;
     this.#broken ??= error.message;

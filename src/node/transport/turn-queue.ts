@@ -1,6 +1,6 @@
 /**
- * Schedules the work of connections: reading, writing, sending and timers. Full packets that arrive together are answered
- * together, and written data leaves in the same turn of the event loop.
+ * Schedules the work of connections: reading, writing, sending and timers. Full packets that arrive together
+ * are answered together, and written data leaves in the same turn of the event loop.
  */
 
 interface Attended {
@@ -17,7 +17,10 @@ export class TurnQueue<Item extends Attended> {
   }
 
   // t[impl flow.lone-datagram]
-  /** Runs the item's round within this call, unless earlier datagrams wait: an announcement must not overtake its payload. */
+  /**
+   * Runs the item's round within this call, unless earlier datagrams wait: an announcement must not overtake
+   * its payload.
+   */
   atOnce(item: Item): void {
     if (this.#afterReads.size > 0) this.afterReads(item);
     else this.#attend(item);

@@ -1,6 +1,6 @@
 /**
- * The public interface of the shared endpoint: register a protocol to accept connections, or dial one. The transport
- * is independent of gossip and operators. Callbacks never run inside the call that registers them.
+ * The public interface of the shared endpoint: register a protocol to accept connections, or dial one. The
+ * transport is independent of gossip and operators. Callbacks never run inside the call that registers them.
  */
 import type { DialFailure, LinkClosed, TrustVerdict } from '../ports/transport.ts';
 
@@ -15,15 +15,15 @@ export interface ProtocolRegistration {
   /** A peer's connection that passed the trust gate. */
   accept(connection: Connection): void;
   /**
-   * Inbound connections of this protocol at once; the next is closed with `busy`. A budget of its own, so one protocol
-   * cannot starve another.
+   * Inbound connections of this protocol at once; the next is closed with `busy`. A budget of its own, so one
+   * protocol cannot starve another.
    */
   readonly connectionsMax: number;
   /** In place of `connectionsMax`, where the bound changes or depends on the peer. */
   readonly connectionsMaxFor?: ((fingerprint: string) => number) | undefined;
   /**
-   * Inbound connections of one fingerprint at once; 2 when absent. The next is closed with `busy`, or replaces one
-   * that fell silent.
+   * Inbound connections of one fingerprint at once; 2 when absent. The next is closed with `busy`, or
+   * replaces one that fell silent.
    */
   readonly connectionsPerFingerprintMax?: number;
   /** Bidirectional streams a peer may have open at once. */
@@ -43,7 +43,9 @@ export interface DialTarget {
   /** The pinned fingerprint, or null to learn it (send nothing that a stranger must not read). */
   readonly fingerprint: string | null;
   readonly timeoutMs?: number;
-  /** Replaces `timeoutMs` for the look-up of a name, and for a dial through a proxy, which includes look-ups. */
+  /**
+   * Replaces `timeoutMs` for the look-up of a name, and for a dial through a proxy, which includes look-ups.
+   */
   readonly lookUpMs?: number;
 }
 
@@ -63,20 +65,22 @@ export interface Connection {
   /** The key itself, 64 hex digits. */
   readonly publicKey: string;
   readonly address: string;
-  /** Bytes received since data was last delivered: an unfinished TLS record, or datagrams behind a lost one. */
+  /**
+   * Bytes received since data was last delivered: an unfinished TLS record, or datagrams behind a lost one.
+   */
   readonly heldBytes: number;
   /** Opens a stream of ours; null when the peer's stream limit is reached or the connection is ending. */
   openStream(kind: 'bidirectional' | 'unidirectional'): Stream | null;
   /** Streams the peer opens. Earlier ones are delivered first. Set once. */
   onStream(handler: (stream: Stream) => void): void;
   /**
-   * Calls the handler once, after all other events. If the connection is already closed, it is called asynchronously
-   * at once.
+   * Calls the handler once, after all other events. If the connection is already closed, it is called
+   * asynchronously at once.
    */
   onClosed(handler: (end: LinkClosed) => void): void;
   /**
-   * Calls the handler once, when QUIC has received this many bytes, also those that never reach a stream: the library keeps some of
-   * them for as long as the connection lasts. Never called over TCP. Set once.
+   * Calls the handler once, when QUIC has received this many bytes, also those that never reach a stream: the
+   * library keeps some of them for as long as the connection lasts. Never called over TCP. Set once.
    */
   onWorn(bytesMax: number, handler: () => void): void;
   /** Over QUIC, the next datagram is sent a second time unless the peer acknowledges it within 25 ms. */
@@ -96,8 +100,8 @@ export interface StreamHandler {
   /** The send buffer is empty again. */
   emptied?(): void;
   /**
-   * The stream was reset by the peer, or its connection closed. Called at most once, and only for an interrupted
-   * stream.
+   * The stream was reset by the peer, or its connection closed. Called at most once, and only for an
+   * interrupted stream.
    */
   aborted(reason: string): void;
 }
@@ -107,9 +111,15 @@ export interface Stream {
   readonly kind: 'bidirectional' | 'unidirectional';
   /** Starts delivery. Call once. */
   open(handler: StreamHandler): void;
-  /** Queues bytes; takes all or nothing. False: more than `streamBufferedBytesMax` would wait; try again at `drain`. */
+  /**
+   * Queues bytes; takes all or nothing. False: more than `streamBufferedBytesMax` would wait; try again at
+   * `drain`.
+   */
   write(bytes: Uint8Array): boolean;
-  /** As `write`, and the packets leave before it returns, instead of at the end of the turn: slow work may follow. `bufferedBytesMax` replaces the stream's bound. */
+  /**
+   * As `write`, and the packets leave before it returns, instead of at the end of the turn: slow work may
+   * follow. `bufferedBytesMax` replaces the stream's bound.
+   */
   writeNow(bytes: Uint8Array, bufferedBytesMax?: number): boolean;
   /** Closes our side after the queued data. Idempotent. */
   end(): void;
@@ -134,7 +144,10 @@ export interface EndpointStats {
 /** A carrier that an endpoint cannot use at one of its addresses, with the reason. */
 export interface MissingCarrier {
   readonly carrier: CarrierName;
-  /** `unavailable`: this machine cannot load it; `port_taken`: another program has the port, at that address only. */
+  /**
+   * `unavailable`: this machine cannot load it; `port_taken`: another program has the port, at that address
+   * only.
+   */
   readonly kind: 'unavailable' | 'port_taken';
   /** What the operator can do. */
   readonly detail: string;
@@ -157,8 +170,8 @@ export interface Endpoint {
   /** The HTTP proxy of dials over TCP. */
   readonly proxy?: string | undefined;
   /**
-   * Moves an endpoint with one address to a wildcard that covers it, or back. The port and the open connections stay. Throws `ListenError`, and
-   * then listens where it did.
+   * Moves an endpoint with one address to a wildcard that covers it, or back. The port and the open
+   * connections stay. Throws `ListenError`, and then listens where it did.
    */
   moveTo(host: '0.0.0.0' | '[::]' | '127.0.0.1'): Promise<void>;
   register(protocol: ProtocolRegistration): Registration;
@@ -167,6 +180,9 @@ export interface Endpoint {
   /** The carrier of an open connection; null for an unknown id. */
   carrierOf(connectionId: string): CarrierName | null;
   stats(): EndpointStats;
-  /** Tells every peer `shutting_down`, waits for the packets to leave (at most two seconds), frees the sockets. Idempotent. */
+  /**
+   * Tells every peer `shutting_down`, waits for the packets to leave (at most two seconds), frees the
+   * sockets. Idempotent.
+   */
   close(): Promise<void>;
 }

@@ -1,6 +1,6 @@
 /**
- * The interface between a connection and its carrier: streams, close codes and keep-alives. QUIC provides them
- * directly, TCP by frames inside TLS. `CarriedConnection` behaves the same on both.
+ * The interface between a connection and its carrier: streams, close codes and keep-alives. QUIC provides
+ * them directly, TCP by frames inside TLS. `CarriedConnection` behaves the same on both.
  */
 import type { LinkClosed } from '../ports/transport.ts';
 import type { Result } from '../protocol/types.ts';
@@ -9,9 +9,15 @@ import type { CarrierName } from './types.ts';
 export interface WireEvents {
   /** A sign of life from the peer. `wearBytes`: what it counts towards `Connection.onWorn`. */
   heard(wearBytes?: number): void;
-  /** The connection has work to do: before the event loop continues, or after all waiting packets have been read. */
+  /**
+   * The connection has work to do: before the event loop continues, or after all waiting packets have been
+   * read.
+   */
   changed(when: 'now' | 'after-reads'): void;
-  /** A single short packet brought data. Call this only from the socket's handler: it may run a round, and rounds are not re-entrant. */
+  /**
+   * A single short packet brought data. Call this only from the socket's handler: it may run a round, and
+   * rounds are not re-entrant.
+   */
   messageArrived(): void;
 }
 
@@ -37,8 +43,8 @@ export const serverBit = 1;
 export const unidirectionalBit = 2;
 
 /**
- * Streams have the ids of QUIC (RFC 9000, section 2.1): the lowest bit is set for the server's, the next one for those
- * with one direction.
+ * Streams have the ids of QUIC (RFC 9000, section 2.1): the lowest bit is set for the server's, the next one
+ * for those with one direction.
  */
 export interface StreamWire {
   /** Whether any stream has unread data. */
@@ -47,8 +53,8 @@ export interface StreamWire {
   /** The streams that have. */
   readable(): Iterable<number>;
   /**
-   * Reads received data into `into`. Returns the number of bytes and whether the stream ends with them; null without
-   * data. Throws `StreamBroken`.
+   * Reads received data into `into`. Returns the number of bytes and whether the stream ends with them; null
+   * without data. Throws `StreamBroken`.
    */
   receive(id: number, into: Uint8Array): readonly [bytes: number, fin: boolean] | null;
   /**
@@ -75,7 +81,10 @@ export interface Wire {
   readonly heldBytes: number;
   /** Why a dial has had no answer, where the cause lies before the peer. */
   readonly silence?: string | null;
-  /** The peer answers short packets, and long ones do not reach it. Absent where the idle time-out ends such a connection. */
+  /**
+   * The peer answers short packets, and long ones do not reach it. Absent where the idle time-out ends such a
+   * connection.
+   */
   readonly dropsLongPackets?: boolean;
   /** Called once, by the connection. No event is delivered before this call. */
   start(events: WireEvents): void;
@@ -98,7 +107,10 @@ export interface Wire {
   /** Milliseconds until `timeoutOver` has to be called; null for never. */
   timeoutMs(): number | null;
   timeoutOver(): void;
-  /** Keeps the next datagram. The returned function sends it again if data is still unacknowledged. Absent without datagrams. */
+  /**
+   * Keeps the next datagram. The returned function sends it again if data is still unacknowledged. Absent
+   * without datagrams.
+   */
   keepNextDatagram?(): () => void;
   /** Makes the peer answer. */
   askForLife(): void;

@@ -1,7 +1,7 @@
 /**
- * Every payload in force verifies under its leader's key, and every leader after the founder was granted its term. The
- * signature is verified again over bytes made anew from what the node holds: nothing the node remembers of its own
- * verification is believed.
+ * Every payload in force verifies under its leader's key, and every leader after the founder was granted its
+ * term. The signature is verified again over bytes made anew from what the node holds: nothing the node
+ * remembers of its own verification is believed.
  */
 import { createVerifier } from '../../node/keys/index.ts';
 import {

@@ -1,7 +1,7 @@
 /**
- * Checks that every app param which follows a grove param has the member's value, or is recorded as waiting or unfit,
- * even while nodes crash. Once faults are over no param waits, and the last command of each app received the current
- * values.
+ * Checks that every app param which follows a grove param has the member's value, or is recorded as waiting
+ * or unfit, even while nodes crash. Once faults are over no param waits, and the last command of each app
+ * received the current values.
  */
 
 import type { AppRow, MappingRow } from '../../deploy/ports.ts';
@@ -47,7 +47,9 @@ function firstStray(node: SimulatedNode): string | null {
   return null;
 }
 
-/** `values-follow-levels` holds the rows of params to the member's level. The row of a secret has no value. */
+/**
+ * `values-follow-levels` holds the rows of params to the member's level. The row of a secret has no value.
+ */
 function wantedText(
   node: SimulatedNode,
   { app, appParam, groveParam }: MappingRow,
@@ -61,7 +63,8 @@ function wantedText(
 
 function firstUndelivered(node: SimulatedNode): string | null {
   const { apps } = node.store;
-  // An app that refuses a value goes on with its earlier ones. `service-runs-what-worked` checks the service app.
+  // An app that refuses a value goes on with its earlier ones. `service-runs-what-worked` checks the service
+  // app.
   const isWilling = (app: string) =>
     app !== serviceApp && !apps.values(app).some(({ value }) => isWrongValue(value ?? ''));
   const waits = apps.mappings().find(({ app, pendingSeq }) => pendingSeq !== null && isWilling(app));

@@ -1,6 +1,6 @@
 /**
- * Checks that a hello claims only payloads on the sender's disk, and that a leader stores a payload before it first sends
- * it. At the end of a run each process and its disk hold the same payload.
+ * Checks that a hello claims only payloads on the sender's disk, and that a leader stores a payload before it
+ * first sends it. At the end of a run each process and its disk hold the same payload.
  */
 import type { GroveMessage } from '../../node/protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
@@ -8,7 +8,8 @@ import type { Check } from '../world/world.ts';
 import { isNewerByTheRules } from './order-of-the-rules.ts';
 
 export function claimsAreStored(): Check {
-  // After a restore, members send the leader the payloads that its backup lacks. The rule `gossip.relay-before-store` applies to those.
+  // After a restore, members send the leader the payloads that its backup lacks. The rule
+  // `gossip.relay-before-store` applies to those.
   const sentSignatures = new Set<string>();
   return {
     name: 'claims-are-stored',

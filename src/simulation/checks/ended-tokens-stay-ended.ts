@@ -1,6 +1,6 @@
 /**
- * Checks that a token lets no machine in once it has ended, nor more machines than it was made for. The check keeps its own book,
- * by the world's true time, and reads nothing of what the leader stored about the token.
+ * Checks that a token lets no machine in once it has ended, nor more machines than it was made for. The check
+ * keeps its own book, by the world's true time, and reads nothing of what the leader stored about the token.
  */
 import { memoized } from '../../node/protocol/index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
@@ -15,11 +15,17 @@ interface BookedToken {
   readonly usesMax: number;
   /** By the world's time. */
   readonly endsAt: number;
-  /** The issuer's number of starts when it made the token. After a restart a wrong clock may hide how long it was off. */
+  /**
+   * The issuer's number of starts when it made the token. After a restart a wrong clock may hide how long it
+   * was off.
+   */
   readonly starts: number;
   /** Keys that became members with it. */
   readonly admitted: Set<string>;
-  /** Why it ended, and the disk that knows; a power cut may replace that disk by one from before. Null: every disk knows. */
+  /**
+   * Why it ended, and the disk that knows; a power cut may replace that disk by one from before. Null: every
+   * disk knows.
+   */
   ended: { readonly why: string; readonly disk: object | null } | null;
 }
 

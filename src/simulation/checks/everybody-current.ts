@@ -1,6 +1,6 @@
 /**
- * Checks that after the last fault every running member gets the leader's newest payload, and that no node lost its
- * membership.
+ * Checks that after the last fault every running member gets the leader's newest payload, and that no node
+ * lost its membership.
  */
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
@@ -33,8 +33,8 @@ export function membersBehind(world: World): readonly SimulatedNode[] {
 }
 
 /**
- * Whether the plan expects the node to be a member at the end. A node that left, or that holds a payload which removes it,
- * returns only through a new join, even if the leader lists it.
+ * Whether the plan expects the node to be a member at the end. A node that left, or that holds a payload
+ * which removes it, returns only through a new join, even if the leader lists it.
  */
 function isIn({ version, context, mayBeOutside }: SimulatedNode): boolean {
   if (version === null) return !mayBeOutside;

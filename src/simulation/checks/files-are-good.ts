@@ -1,6 +1,6 @@
 /**
- * Checks that an app with `confirm` which has no change under way is whole: all its files and its last command have the
- * same value, and that value was not refused or undone. It holds while the node is dead too.
+ * Checks that an app with `confirm` which has no change under way is whole: all its files and its last
+ * command have the same value, and that value was not refused or undone. It holds while the node is dead too.
  */
 import { isUnderWay } from '../../deploy/apps/rules/index.ts';
 import { guardedFilesOf, isWrongValue } from '../plan/app-instructions.ts';

@@ -1,4 +1,7 @@
-/** Checks that a member whose store was damaged runs no command while it lacks the version that it had stored before. */
+/**
+ * Checks that a member whose store was damaged runs no command while it lacks the version that it had stored
+ * before.
+ */
 import type { Check } from '../world/world.ts';
 import { isNewerByTheRules } from './order-of-the-rules.ts';
 

@@ -1,4 +1,7 @@
-/** Checks that a change which a member held stays in force, or is named on the leader within a minute of a link. */
+/**
+ * Checks that a change which a member held stays in force, or is named on the leader within a minute of a
+ * link.
+ */
 import { isSealed, type UndoneChanges } from '../../node/protocol/index.ts';
 import type { Payload, Place, VersionId } from '../../node/protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
@@ -15,7 +18,10 @@ interface Loss {
   readonly lost: Published;
   /** The nodes that replaced it, with the state of their disks then. */
   readonly holders: Map<SimulatedNode, number>;
-  /** Removed members that are listed again, and places of values or of members in groups, with what took the place of the lost one. */
+  /**
+   * Removed members that are listed again, and places of values or of members in groups, with what took the
+   * place of the lost one.
+   */
   membersBack: readonly string[];
   params: readonly { readonly name: string; readonly instead: string | undefined }[];
   /** Since when the holders are linked with this leader. */
@@ -37,7 +43,10 @@ export function heldChangeStays(): Check {
     return learnt;
   }
 
-  /** The operator chose where the recovery goes on from, on a node that held these versions. No leader names them again. */
+  /**
+   * The operator chose where the recovery goes on from, on a node that held these versions. No leader names
+   * them again.
+   */
   function leaveOut(lost: Published, recovery: Published): void {
     for (const step of branch(lost, recovery)) {
       judged.add(step);
@@ -168,10 +177,12 @@ function unnamed(
   const rows = store.replacedPayloads();
   const hasRow = ({ version }: Published) =>
     rows.some((row) => row.hash === version.hash) || store.isReplacedClosed(version.hash);
-  // The leader has set it aside below a later payload of the same side, which may have taken its changes back.
+  // The leader has set it aside below a later payload of the same side, which may have taken its changes
+  // back.
   const isBelowRow = [...published.values()].some((later) => buildsOn(later, lost) && hasRow(later));
   if (isBelowRow && !hasRow(lost) && store.setAsideAt(hash) !== null) return [];
-  // Within one term, a leader that skipped the number or held the payload itself has nothing to compare it with.
+  // Within one term, a leader that skipped the number or held the payload itself has nothing to compare it
+  // with.
   const atNumber = store.payloadAt(seq)?.version.hash ?? hash;
   const isOwn =
     lost.payload.leader_fp === current.payload.leader_fp && termChain === current.version.termChain;
@@ -182,7 +193,8 @@ function unnamed(
   const named = rows
     .filter((row) => buildsOn(published.get(row.hash) ?? current, lost))
     .flatMap(({ undone }) => (undone === null ? [] : [undone]));
-  // The terms name the base of a takeover. After a restore or with a wrong clock, the leader may not recognise the base.
+  // The terms name the base of a takeover. After a restore or with a wrong clock, the leader may not
+  // recognise the base.
   const { version: base, payload: before } = baseOf(lost, current);
   const signers = [...published.values()].flatMap(({ parent, payload }) =>
     parent?.version.hash === base.hash ? [payload.leader_fp] : [],

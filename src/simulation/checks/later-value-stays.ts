@@ -1,6 +1,7 @@
 /**
- * Checks against a modelled machine that an undo takes back only what has failed. A good value that the leader publishes by itself, while
- * a wrong change stays published and the shop serves without that change, must reach the shop's process and stay there.
+ * Checks against a modelled machine that an undo takes back only what has failed. A good value that the
+ * leader publishes by itself, while a wrong change stays published and the shop serves without that change,
+ * must reach the shop's process and stay there.
  */
 import { paramOfApp } from '../../node/protocol/index.ts';
 import type { ShopProcess } from '../world/modelled-machine.ts';

@@ -1,7 +1,8 @@
 /**
- * Checks the leader's word against a modelled machine. While the leader calls a member up to date, which an unhealthy member is not, the
- * shop's process there runs what the leader has published, and would do so again after a power cut. Once the faults are over, a shop
- * that has ever been up to date serves, if only with its last good state.
+ * Checks the leader's word against a modelled machine. While the leader calls a member up to date, which an
+ * unhealthy member is not, the shop's process there runs what the leader has published, and would do so again
+ * after a power cut. Once the faults are over, a shop that has ever been up to date serves, if only with its
+ * last good state.
  */
 import { verdictsOf } from '../../deploy/rollouts/actors/member-verdicts.ts';
 import { paramOfApp } from '../../node/protocol/index.ts';

@@ -1,9 +1,11 @@
 /**
- * Checks that the newest version builds on every version that an honest leader has published. A leader answers `ok` for each of them.
+ * Checks that the newest version builds on every version that an honest leader has published. A leader
+ * answers `ok` for each of them.
  *
- * A version can only be lost where the history branches. The loss is excused only by a cause on one of the two branches: somebody took
- * over, withdrew a grant or recovered the grove, a stolen key signed, or a signer's disk was later restored or lost. A hand-over, a power
- * cut and the revocation of a plain member excuse nothing.
+ * A version can only be lost where the history branches. The loss is excused only by a cause on one of the
+ * two branches: somebody took over, withdrew a grant or recovered the grove, a stolen key signed, or a
+ * signer's disk was later restored or lost. A hand-over, a power cut and the revocation of a plain member
+ * excuse nothing.
  */
 import type { Payload } from '../../node/protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
@@ -62,7 +64,10 @@ export function noOkIsUndone(): Check {
   };
 }
 
-/** A recovery, a takeover without a hand-over, or the withdrawal of a grant. Naming the recovery key also begins an issue of grants. */
+/**
+ * A recovery, a takeover without a hand-over, or the withdrawal of a grant. Naming the recovery key also
+ * begins an issue of grants.
+ */
 function overrulesLeaders(next: Payload, before: Payload): boolean {
   if (isRecovery(next, before)) return true;
   if (next.leader_fp !== before.leader_fp)
@@ -70,7 +75,10 @@ function overrulesLeaders(next: Payload, before: Payload): boolean {
   return (next.issue ?? 1) > (before.issue ?? 1) && next.recovery_key === before.recovery_key;
 }
 
-/** A repeated hand-over loses nothing when the next leader builds on the first hand-over's version: that member leads in both cases. */
+/**
+ * A repeated hand-over loses nothing when the next leader builds on the first hand-over's version: that
+ * member leads in both cases.
+ */
 function repeatsHandOver({ payload, parent }: Published): boolean {
   const grantees = ({ standby = [] }: Payload) => standby.map(({ leader_fp }) => leader_fp).join();
   return (

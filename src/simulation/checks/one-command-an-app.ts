@@ -1,4 +1,6 @@
-/** Checks that an app never has two commands running at once, even when its node was killed during the first. */
+/**
+ * Checks that an app never has two commands running at once, even when its node was killed during the first.
+ */
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check } from '../world/world.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Which of two payloads is newer, written down a second time from the rules: a mistake in the program's own order must not
- * hide itself from the checks.
+ * Which of two payloads is newer, written down a second time from the rules: a mistake in the program's own
+ * order must not hide itself from the checks.
  */
 import type { VersionId } from '../../node/protocol/types.ts';
 
@@ -23,7 +23,10 @@ function sortKey({ termChain = '/1', seq }: VersionId): readonly string[] {
   return [...began, ...terms, larger(`${seq}`)];
 }
 
-/** Compares term and number only. Two different payloads with the same number form a fork, and neither is newer. */
+/**
+ * Compares term and number only. Two different payloads with the same number form a fork, and neither is
+ * newer.
+ */
 export function isNewerByTheRules(version: VersionId, than: VersionId): boolean {
   if (version.termChain === than.termChain) return version.seq > than.seq;
   const [keys, others] = [sortKey(version), sortKey(than)];

@@ -1,6 +1,7 @@
 /**
- * Shows a user's function each node's values, and notes what it throws. The world gives up after a number of violations, so this rule's violations are
- * stored separately: a user's rule that fails must not change the run.
+ * Shows a user's function each node's values, and notes what it throws. The world gives up after a number of
+ * violations, so this rule's violations are stored separately: a user's rule that fails must not change the
+ * run.
  */
 import { errorText } from '../../node/protocol/index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';

@@ -1,7 +1,7 @@
 /**
- * Checks that no value reaches an app outside a trial by its promotion unless a member has run that value for a whole bake time,
- * without a failed command or health check and without a restart. It looks at the commands on the machines, never at reports. A
- * person's promotion in a plan is a forced one, and is not judged.
+ * Checks that no value reaches an app outside a trial by its promotion unless a member has run that value for
+ * a whole bake time, without a failed command or health check and without a restart. It looks at the commands
+ * on the machines, never at reports. A person's promotion in a plan is a forced one, and is not judged.
  */
 import type { Payload, Trial, Value } from '../../node/protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';

@@ -1,7 +1,8 @@
 /**
- * Checks that a leader promotes a trial without a person only if that was asked for, it has led since the trial's start or resumption,
- * and it has a report of each member that was made after the bake time, which a restart of the leader begins anew, while the member's apps ran with the tried values. Times are
- * those of the world, not of a node.
+ * Checks that a leader promotes a trial without a person only if that was asked for, it has led since the
+ * trial's start or resumption, and it has a report of each member that was made after the bake time, which a
+ * restart of the leader begins anew, while the member's apps ran with the tried values. Times are those of
+ * the world, not of a node.
  */
 import type { Trial } from '../../node/protocol/types.ts';
 import { knownReports } from '../world/known-reports.ts';
@@ -16,7 +17,9 @@ const name = 'promoted-on-reports';
 interface Run {
   /** Null once another node has led. */
   readonly leader: SimulatedNode | null;
-  /** By fingerprint: when the member first stored this run. The bake time cannot begin before the last has. */
+  /**
+   * By fingerprint: when the member first stored this run. The bake time cannot begin before the last has.
+   */
   readonly storedAt: Map<string, number>;
   /** By fingerprint: when the member last reported while its apps ran with the tried values. */
   readonly confirmedAt: Map<string, number>;

@@ -9,8 +9,8 @@ export interface Published {
 }
 
 /**
- * Adds a version that the node has just stored to `published`, which is by hash. The leader stores a payload before any
- * other node, so the previous entry in that node's history is the payload's parent.
+ * Adds a version that the node has just stored to `published`, which is by hash. The leader stores a payload
+ * before any other node, so the previous entry in that node's history is the payload's parent.
  */
 export function addPublished(
   published: Map<string, Published>,

@@ -1,6 +1,6 @@
 /**
- * A node sends a former member no payload but the one that removed it, and no reports and no addresses, whatever the
- * former member claims to hold. Judged by the lines that leave the node.
+ * A node sends a former member no payload but the one that removed it, and no reports and no addresses,
+ * whatever the former member claims to hold. Judged by the lines that leave the node.
  */
 import { type Json, type Member, memoized } from '../../node/protocol/index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';

@@ -1,6 +1,6 @@
 /**
- * Checks that no node forwards a forged report, and that the leader never replaces a member's report by an older one.
- * Once faults are over, the leader has the newest report of every running member.
+ * Checks that no node forwards a forged report, and that the leader never replaces a member's report by an
+ * older one. Once faults are over, the leader has the newest report of every running member.
  */
 import { type Report, reportText } from '../../node/protocol/index.ts';
 import { knownReports } from '../world/known-reports.ts';
@@ -12,7 +12,10 @@ const name = 'reports-are-genuine';
 export function reportsAreGenuine(): Check {
   /** Reports as honest authors sent them. After a restored backup an author may use a count twice. */
   const said = new Set<string>();
-  /** The leader's reports before this step. Another leader, or its next process, begins with what it has stored. */
+  /**
+   * The leader's reports before this step. Another leader, or its next process, begins with what it has
+   * stored.
+   */
   let before: {
     readonly leader: SimulatedNode;
     readonly starts: number;

@@ -1,6 +1,7 @@
 /**
- * What a leader has to know a few seconds after a publish: that each member which it can reach over open links has the
- * payload. A plan says for which of its publishes that is checked, because it is impossible during some faults.
+ * What a leader has to know a few seconds after a publish: that each member which it can reach over open
+ * links has the payload. A plan says for which of its publishes that is checked, because it is impossible
+ * during some faults.
  */
 import { knownReports } from '../world/known-reports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';

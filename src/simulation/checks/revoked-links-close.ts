@@ -6,7 +6,9 @@ import type { Check, World } from '../world/world.ts';
 /** The payload that says so, the second the peer has to read it, and the close itself, on a slow link. */
 const closedWithinMs = 8_000;
 
-/** What a node stored is believed, not what it reports: a bug that closes nothing may report nothing either. */
+/**
+ * What a node stored is believed, not what it reports: a bug that closes nothing may report nothing either.
+ */
 export function revokedLinksClose(): Check {
   return {
     name: 'revoked-links-close',
@@ -28,7 +30,8 @@ function strangerOf(world: World, node: SimulatedNode): string | null {
   const { process, context } = node;
   const { membership, revoked } = context ?? {};
   if (process === null || membership === null || membership === undefined) return null;
-  // A removed node may keep links to its former members: one that accepts it has a payload which lists it again.
+  // A removed node may keep links to its former members: one that accepts it has a payload which lists it
+  // again.
   const members =
     revoked === true ? [membership.leaderFingerprint, ...(context?.formerMembers ?? [])] : membership.members;
   for (const link of process.transport.links) {

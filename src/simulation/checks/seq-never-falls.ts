@@ -36,8 +36,8 @@ export function seqNeverFalls(): Check {
 }
 
 /**
- * A payload with the same term and number may replace the stored one only if its hash is smaller: the rule that
- * settles forks.
+ * A payload with the same term and number may replace the stored one only if its hash is smaller: the rule
+ * that settles forks.
  */
 function fallFrom(known: Map<number, Seen>, node: SimulatedNode, version: VersionId): string | null {
   const { number, restores } = node;

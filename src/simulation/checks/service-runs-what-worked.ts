@@ -1,6 +1,7 @@
 /**
- * Checks that once faults have ended, and with no operator on its member, every service runs on the member's value or on one that
- * passed its health check there and was not aborted. It judges by the service and its files, not by what the node believes.
+ * Checks that once faults have ended, and with no operator on its member, every service runs on the member's
+ * value or on one that passed its health check there and was not aborted. It judges by the service and its
+ * files, not by what the node believes.
  */
 import { isUnderWay } from '../../deploy/apps/rules/index.ts';
 import { isWrongValue } from '../plan/app-instructions.ts';

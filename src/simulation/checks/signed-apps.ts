@@ -1,4 +1,7 @@
-/** The checks of signed apps. They look at the commands that ran and the files that were written, not at what a node believes. */
+/**
+ * The checks of signed apps. They look at the commands that ran and the files that were written, not at what
+ * a node believes.
+ */
 import { verdictsOf } from '../../deploy/rollouts/actors/member-verdicts.ts';
 import { knownReports } from '../world/known-reports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
@@ -16,7 +19,10 @@ import { payloadOnDisk, textByTheRules } from './values-by-the-rules.ts';
 
 const lookEveryMs = 200;
 
-/** Whatever the leader signs, a definition runs only if the machine trusted its key at some moment while it was assigned. */
+/**
+ * Whatever the leader signs, a definition runs only if the machine trusted its key at some moment while it
+ * was assigned.
+ */
 export function signersAllow(): Check {
   const allowed = new Set<string>();
   const judge = eachFirstRun((_world, node, title) =>
@@ -53,8 +59,9 @@ export function triedAppStaysInTrial(): Check {
 }
 
 /**
- * The leader calls a member up to date only if it ran its assigned definition when it made its report. Once the faults are over,
- * every good and trusted definition runs, no unhealthy one does, and a withdrawn app has ended.
+ * The leader calls a member up to date only if it ran its assigned definition when it made its report. Once
+ * the faults are over, every good and trusted definition runs, no unhealthy one does, and a withdrawn app has
+ * ended.
  */
 export function assignedAppsRun(): Check {
   /** By the signature of a report: what its author lacked. */

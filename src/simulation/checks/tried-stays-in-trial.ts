@@ -1,4 +1,7 @@
-/** Checks that no command of a member outside a trial ever gets a value that was not promoted. The members are those of the plan, and of its waves. */
+/**
+ * Checks that no command of a member outside a trial ever gets a value that was not promoted. The members are
+ * those of the plan, and of its waves.
+ */
 import type { Check } from '../world/world.ts';
 import { trialBookOf, watchSigned } from './trial-book.ts';
 import { textOf } from './values-by-the-rules.ts';

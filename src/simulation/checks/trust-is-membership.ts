@@ -34,7 +34,8 @@ const nobody: readonly string[] = [];
 
 function trustedBy(state: string, { membership, revoked, formerMembers }: Context): readonly string[] {
   if (state === 'member' && !revoked) return membership?.members ?? nobody;
-  // A node removed from a grove with standbys accepts its former fellow members, any other revoked one the leader.
+  // A node removed from a grove with standbys accepts its former fellow members, any other revoked one the
+  // leader.
   return state === 'revoked' && membership !== null ? [membership.leaderFingerprint] : formerMembers;
 }
 

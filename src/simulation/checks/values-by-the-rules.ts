@@ -1,13 +1,16 @@
 /**
- * The values of a member, derived from the written rules alone. The checks do not use the product's function, because a mistake in it
- * would then be on both sides.
+ * The values of a member, derived from the written rules alone. The checks do not use the product's function,
+ * because a mistake in it would then be on both sides.
  */
 import { isSealed, memoized, openValue, payloadView } from '../../node/protocol/index.ts';
 import type { Payload, Place, Value, VersionId } from '../../node/protocol/types.ts';
 import { SimulatedSecrets } from '../world/simulated-hooks.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 
-/** The member's own value, else its group's, else the grove's. A member of a trial has them as if the trial were promoted. */
+/**
+ * The member's own value, else its group's, else the grove's. A member of a trial has them as if the trial
+ * were promoted.
+ */
 export function valueByTheRules(payload: Payload, fingerprint: string, name: string): Value | undefined {
   const { groups = [], trial } = payload;
   const pending = trial?.members.includes(fingerprint) === true ? trial : { set: [], unset: [] };
@@ -30,7 +33,10 @@ export function valuesOnLevels({ params, secrets, values = [] }: Payload): reado
   return [...params, ...secrets.filter((entry) => 'value' in entry), ...values];
 }
 
-/** What an app of this node is to get for the param: null without a value, undefined for a secret that does not open. */
+/**
+ * What an app of this node is to get for the param: null without a value, undefined for a secret that does
+ * not open.
+ */
 export function textByTheRules(node: SimulatedNode, name: string): string | null | undefined {
   const payload = payloadOnDisk(node);
   const value = payload === null ? undefined : valueByTheRules(payload, node.fingerprint, name);

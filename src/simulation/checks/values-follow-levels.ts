@@ -1,6 +1,6 @@
 /**
- * Checks that a member with apps stores exactly its own values of each payload, that a removed one keeps them, and that at the end
- * every app runs with them.
+ * Checks that a member with apps stores exactly its own values of each payload, that a removed one keeps
+ * them, and that at the end every app runs with them.
  */
 
 import {
@@ -92,7 +92,10 @@ function isKeyExpected({ leader }: World, node: SimulatedNode, payload: Payload,
   );
 }
 
-/** The member's removal from the grove or a group was lost, so the leader gives it no key until an operator has decided. */
+/**
+ * The member's removal from the grove or a group was lost, so the leader gives it no key until an operator
+ * has decided.
+ */
 function isWithheld(leader: SimulatedNode, node: SimulatedNode, payload: Payload, secret: Value): boolean {
   return leader.store
     .replacedPayloads()

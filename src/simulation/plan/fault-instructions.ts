@@ -59,7 +59,9 @@ export const faultSteps = [
   ofWorld('power-cut', { nodes }, (world, { nodes }) => {
     for (const node of nodes) world.nodes[node]?.losePower();
   }),
-  /** Splits the network. Nodes in different parts cannot reach each other; unlisted nodes form one more part. */
+  /**
+   * Splits the network. Nodes in different parts cannot reach each other; unlisted nodes form one more part.
+   */
   ofWorld('partition', { parts: disjointParts }, ({ network }, { parts }) =>
     network.cut(partition(partOf(parts))),
   ),
@@ -88,13 +90,15 @@ export const faultSteps = [
   }),
   /** Copies the node's disk. `restore` writes the copy back while the node is down. */
   ofNode('backup', {}, (node) => backups.set(node, node.store.image())),
-  /** The machine goes off, and its database is damaged. Nothing happens to the leader, which does not heal. */
+  /**
+   * The machine goes off, and its database is damaged. Nothing happens to the leader, which does not heal.
+   */
   ofNode('damage-store', { how: z.enum(storeDamages) }, (node, { how }) =>
     node.damageStore(how, backups.get(node)),
   ),
   /**
-   * `recovers`, for the leader: members that hold its newest payload reach it before it publishes, so that it must not
-   * use a number twice. `runsApps`: the apps are prepared as by `seedling-ctl restore`.
+   * `recovers`, for the leader: members that hold its newest payload reach it before it publishes, so that it
+   * must not use a number twice. `runsApps`: the apps are prepared as by `seedling-ctl restore`.
    */
   ofNode('restore', restoreFields, restore),
   ofNode('lie', { how: z.enum(Object.keys(lyings) as Lie[]) }, (node, { how }, world) =>

@@ -1,4 +1,7 @@
-/** Gives a node a modelled machine, and makes the restarts on it hang. The leader assigns the shop with the action `settings`. */
+/**
+ * Gives a node a modelled machine, and makes the restarts on it hang. The leader assigns the shop with the
+ * action `settings`.
+ */
 import * as z from 'zod';
 import { ofNode } from './step-kind.ts';
 

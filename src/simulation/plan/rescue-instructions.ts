@@ -1,4 +1,7 @@
-/** Actions of a plan around a lost hub, or a lost or stolen leader: a new grove, joining it, and what a thief signs. */
+/**
+ * Actions of a plan around a lost hub, or a lost or stolen leader: a new grove, joining it, and what a thief
+ * signs.
+ */
 import * as z from 'zod';
 import { foundingWork, type GroveSystem, joinInstead } from '../../../actors/index.ts';
 import { atOnce, formatTimestamp, paramRows, payloadView, signPayload } from '../../node/protocol/index.ts';
@@ -9,7 +12,9 @@ import { type Fields, node, ofNode } from './step-kind.ts';
 const actor = { kind: 'simulation', id: 'operator', display: 'operator' };
 
 export const rescueSteps = [
-  /** The node founds a new grove with the members of its own. The checks follow the new grove from then on. */
+  /**
+   * The node founds a new grove with the members of its own. The checks follow the new grove from then on.
+   */
   ofRunningNode('found-again', {}, ({ node, system, requestId }) => {
     const answer = node.answered(requestId, 'found-again');
     atOnce(foundingWork(system, node.store, { requestId, actor, keepsLeader: false }, answer));
@@ -39,7 +44,10 @@ export const rescueSteps = [
   }),
   /** The node, which has a leader's key, signs a payload with a field and a kind that no program knows. */
   ofRunningNode('sign-unknown', {}, ({ node }, _fields, world) => signUnknown(world, node)),
-  /** The node, which was outside, becomes a second one with the key and the disk of another: that one's key was stolen. */
+  /**
+   * The node, which was outside, becomes a second one with the key and the disk of another: that one's key
+   * was stolen.
+   */
   ofNode('steal', { from: node }, (node, { from }, world) => node.becomeCopyOf(world.node(from))),
   /** The node, in whoever's hands it is, removes every other member from the grove. */
   ofNode('remove-everybody', {}, (node) => {

@@ -1,6 +1,7 @@
 /**
- * A service on a simulated machine, its app, and what goes wrong around it. The app writes the grove's `release` into two files.
- * Its command stops the service and starts it on those files, so the service is down after a failed command.
+ * A service on a simulated machine, its app, and what goes wrong around it. The app writes the grove's
+ * `release` into two files. Its command stops the service and starts it on those files, so the service is
+ * down after a failed command.
  */
 import * as z from 'zod';
 import { type AppDefinition, afterRestore } from '../../deploy/apps/rules/index.ts';
@@ -17,7 +18,10 @@ export const serviceParts = ['prepare', 'check', 'reload', 'health', 'files'] as
 const serviceFields = { link: z.boolean(), broken: z.boolean().optional(), watched: z.boolean().optional() };
 
 export const serviceSteps = [
-  /** Applies the app. `broken`: with a wrong template and a command that always fails. `watched`: with `confirm.every`. */
+  /**
+   * Applies the app. `broken`: with a wrong template and a command that always fails. `watched`: with
+   * `confirm.every`.
+   */
   ofNode('service', serviceFields, (node, fields, world) => {
     ensureService(world, node).isWatched = fields.watched === true;
     node.askApp(serviceApp, { what: 'apply', definition: definitionOf(fields) });
@@ -40,7 +44,10 @@ export const serviceSteps = [
     node.refusedFiles = refused ? [{ app: serviceApp, words: ['release'], reason: null }] : [];
     node.process?.deploying?.reportRefusedFiles(node.refusedFiles);
   }),
-  /** Completes a `restore` as `seedling-ctl restore` does. A new machine has the distribution's files and no package. */
+  /**
+   * Completes a `restore` as `seedling-ctl restore` does. A new machine has the distribution's files and no
+   * package.
+   */
   ofNode('service-restored', { newMachine: z.boolean() }, (node, { newMachine }, world) => {
     const service = ensureService(world, node);
     const row = node.process === null ? node.store.apps.app(serviceApp) : null;

@@ -1,4 +1,7 @@
-/** Root changes the list of signers on a machine. The leader assigns the signed app with the action `settings`. */
+/**
+ * Root changes the list of signers on a machine. The leader assigns the signed app with the action
+ * `settings`.
+ */
 import * as z from 'zod';
 import type { HookRun } from '../../deploy/ports.ts';
 import { orderedSignedApps, signedApp } from '../world/simulated-signers.ts';

@@ -1,4 +1,7 @@
-/** A kind of step is declared once, with its fields and with what it does. The type of its instruction follows from the fields. */
+/**
+ * A kind of step is declared once, with its fields and with what it does. The type of its instruction follows
+ * from the fields.
+ */
 import * as z from 'zod';
 import { isName, nameRule } from '../../node/protocol/index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';

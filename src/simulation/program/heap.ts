@@ -5,9 +5,9 @@ import { setFlagsFromString } from 'node:v8';
 export const youngMb = 192;
 
 /**
- * Makes V8 allocate every new object in the young generation. Otherwise V8 notices that many objects of a settling
- * grove survive a collection, allocates later ones directly in the old generation, and short-lived objects stay
- * there until a full collection.
+ * Makes V8 allocate every new object in the young generation. Otherwise V8 notices that many objects of a
+ * settling grove survive a collection, allocates later ones directly in the old generation, and short-lived
+ * objects stay there until a full collection.
  */
 export const youngFlag = '--no-allocation-site-pretenuring';
 

@@ -1,6 +1,6 @@
 /**
- * The threads of one call of grove-sim: as many as there are runs or processors. A thread has a heap of its own, with
- * room that the main thread's default would not give to ten thousand nodes.
+ * The threads of one call of grove-sim: as many as there are runs or processors. A thread has a heap of its
+ * own, with room that the main thread's default would not give to ten thousand nodes.
  */
 import { totalmem } from 'node:os';
 import { Worker } from 'node:worker_threads';
@@ -10,7 +10,8 @@ import type { Job, JobAnswer, JobDone, JobProgress } from './job.ts';
 export class JobBrokenError extends Error {}
 
 /**
- * Plays all jobs on at most `threads` threads. Results keep the order of the jobs; `done` receives each run's result.
+ * Plays all jobs on at most `threads` threads. Results keep the order of the jobs; `done` receives each run's
+ * result.
  */
 export async function runAll(
   jobs: readonly Job[],

@@ -1,6 +1,6 @@
 /**
- * Shows the progress of the runs in one terminal line that is overwritten. Writes nothing when stderr is not a
- * terminal.
+ * Shows the progress of the runs in one terminal line that is overwritten. Writes nothing when stderr is not
+ * a terminal.
  */
 import type { RunResult } from '../report/result.ts';
 import type { JobProgress } from './job.ts';

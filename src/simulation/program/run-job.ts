@@ -13,8 +13,8 @@ import type { Failure, Job, JobDone, JobProgress } from './job.ts';
 
 const nodesDefault = 100;
 /**
- * Publishes that build the broadcast tree before the measured ones. The first publish takes three times as long as
- * later ones.
+ * Publishes that build the broadcast tree before the measured ones. The first publish takes three times as
+ * long as later ones.
  */
 const warmUp = 1;
 const tellEveryMs = 200;
@@ -23,7 +23,10 @@ const traceLinesMax = 40;
 /** Milliseconds of a diagram nobody chose a window for. */
 const windowMs = 1_500;
 
-/** The world of the previous run, which the next run closes. A thread that ends frees its world sooner than `close` does. */
+/**
+ * The world of the previous run, which the next run closes. A thread that ends frees its world sooner than
+ * `close` does.
+ */
 let unclosed: Played['world'] | null = null;
 
 export function runJob(job: Job, tell: (progress: JobProgress) => void): JobDone {

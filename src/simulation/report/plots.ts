@@ -1,5 +1,6 @@
 /**
- * Two plots: how each publish of a run reached the nodes over time, and how cost grows with the size of the grove.
+ * Two plots: how each publish of a run reached the nodes over time, and how cost grows with the size of the
+ * grove.
  */
 import type { Played } from '../plan/play.ts';
 import type { RunResult } from './result.ts';

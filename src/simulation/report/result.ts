@@ -1,6 +1,6 @@
 /**
- * The result of one run: the JSON that `grove-sim --json` prints. Times are virtual milliseconds unless stated
- * otherwise.
+ * The result of one run: the JSON that `grove-sim --json` prints. Times are virtual milliseconds unless
+ * stated otherwise.
  */
 
 import type { Played } from '../plan/play.ts';
@@ -52,7 +52,10 @@ function summarise({ world, traffic }: Played, publishes: readonly SpreadTimes[]
   const copies = mean(publishes.map(({ copies_per_node }) => copies_per_node));
   const each = nodes * Math.max(1, publishes.length);
   return {
-    /** Time until the last node had it: the median over publishes, and the worst. Null when none got everywhere. */
+    /**
+     * Time until the last node had it: the median over publishes, and the worst. Null when none got
+     * everywhere.
+     */
     all_ms_median: median,
     all_ms_max: most,
     /** The same in units of the links' mean latency, and what the design allows: log2(nodes) + 2. */
@@ -63,7 +66,9 @@ function summarise({ world, traffic }: Played, publishes: readonly SpreadTimes[]
     reported_ms_median: reported[Math.floor(reported.length / 2)] ?? null,
     reported_ms_max: reported.at(-1) ?? null,
     hops_max: Math.max(0, ...publishes.map(({ hops_max }) => hops_max)),
-    /** `version` lines that a node received for each publish, and how many of them repeated a payload it had. */
+    /**
+     * `version` lines that a node received for each publish, and how many of them repeated a payload it had.
+     */
     copies_per_node: rounded(copies),
     duplicates_per_node: rounded(Math.max(0, copies - 1)),
     /** Sent by a node for each publish, during the plan. */
@@ -74,7 +79,9 @@ function summarise({ world, traffic }: Played, publishes: readonly SpreadTimes[]
     /** Lines that carry reports of members, and their bytes. */
     report_messages_per_node: rounded(traffic.reportLines / each),
     report_bytes_per_node: rounded(traffic.reportBytes / each),
-    /** Length of a line that carries a payload, which grows with the list of members. Null when none was sent. */
+    /**
+     * Length of a line that carries a payload, which grows with the list of members. Null when none was sent.
+     */
     payload_bytes: traffic.versions === 0 ? null : rounded(traffic.versionBytes / traffic.versions),
     datagrams_per_node: rounded(traffic.datagrams / each),
   };

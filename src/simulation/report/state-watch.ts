@@ -1,4 +1,7 @@
-/** Writes every change of state of every actor into the trace: which actor, on which event of which sender, from where to where. */
+/**
+ * Writes every change of state of every actor into the trace: which actor, on which event of which sender,
+ * from where to where.
+ */
 
 import type { AnyActorRef, EventObject, InspectionEvent } from 'xstate';
 import type { WorldInspector } from '../world/simulated-node.ts';
@@ -6,7 +9,8 @@ import type { World } from '../world/world.ts';
 
 export function watchStates(world: World): WorldInspector {
   const states = new WeakMap<AnyActorRef, string>();
-  // XState reports a snapshot after all that the step has caused, so the state is written where its step began.
+  // XState reports a snapshot after all that the step has caused, so the state is written where its step
+  // began.
   const beginnings = new WeakMap<AnyActorRef, number>();
   const senders = new WeakMap<EventObject, AnyActorRef | undefined>();
   return {

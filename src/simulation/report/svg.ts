@@ -1,4 +1,7 @@
-/** A plot as SVG: axes, lines, a legend. Scales and curves are d3's; what is around them is small enough to write. */
+/**
+ * A plot as SVG: axes, lines, a legend. Scales and curves are d3's; what is around them is small enough to
+ * write.
+ */
 import { scaleLinear, scaleLog } from 'd3-scale';
 import { line as lineThrough } from 'd3-shape';
 

@@ -14,7 +14,9 @@ function boundApps(nodes: number): Action[] {
   ];
 }
 
-/** More steps than each kind of change has: a good one, one that the check refuses, and one that is undone. */
+/**
+ * More steps than each kind of change has: a good one, one that the check refuses, and one that is undone.
+ */
 const stepsOf = { good: 22, refused: 21, wrong: 43 } as const;
 
 export const localApps: readonly Scenario[] = [

@@ -11,7 +11,10 @@ interface Death {
   readonly after: number;
 }
 
-/** The crash points of one payload: `first`, before and after its commit, and after 0, 1, 2 or a random number of sent lines. */
+/**
+ * The crash points of one payload: `first`, before and after its commit, and after 0, 1, 2 or a random number
+ * of sent lines.
+ */
 function deathsFrom(first: Death['point'], random: SeededRandom, nodes: number): Death[] {
   return [
     ...([first, 'before-commit', 'after-commit'] as const).map((point) => ({ point, after: 0 })),

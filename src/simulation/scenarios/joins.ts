@@ -3,7 +3,8 @@ import type { Scenario } from './scenario.ts';
 import { at, everybody, followers, minute, publishes, second } from './steps.ts';
 
 /**
- * Half of the nodes are members. The leader invites the others one by one, and each joins at once through a member.
+ * Half of the nodes are members. The leader invites the others one by one, and each joins at once through a
+ * member.
  */
 export const joinThroughEveryMember: Scenario = {
   name: 'join-through-every-member',
@@ -27,7 +28,10 @@ export const joinThroughEveryMember: Scenario = {
   },
 };
 
-/** A node is told to leave, joins again through somebody else, leaves, is removed, is invited, and joins once more. */
+/**
+ * A node is told to leave, joins again through somebody else, leaves, is removed, is invited, and joins once
+ * more.
+ */
 export const leaveAndRejoin: Scenario = {
   name: 'leave-and-rejoin',
   about:

@@ -40,7 +40,10 @@ export const thousandNodes: Scenario = {
 
 const sitesAtOnce = 50;
 
-/** Simulated machines cannot run recipes. They trust no signer, and so each reports ten refused apps with their reasons. */
+/**
+ * Simulated machines cannot run recipes. They trust no signer, and so each reports ten refused apps with
+ * their reasons.
+ */
 export const referenceFleet: Scenario = {
   name: 'reference-fleet',
   about:

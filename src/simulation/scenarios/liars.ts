@@ -1,4 +1,7 @@
-/** One scenario for each way in which a member can break the protocol. The honest members have to stay current. */
+/**
+ * One scenario for each way in which a member can break the protocol. The honest members have to stay
+ * current.
+ */
 import { type Lie, memberLies } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
 import { at, followers, publishes, second } from './steps.ts';

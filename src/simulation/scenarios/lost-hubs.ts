@@ -1,4 +1,7 @@
-/** Scenarios in which the only hub of a grove behind NAT is lost for a while. One site is off for some or all of that time. */
+/**
+ * Scenarios in which the only hub of a grove behind NAT is lost for a while. One site is off for some or all
+ * of that time.
+ */
 import type { Plan } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
 import { at, second } from './steps.ts';

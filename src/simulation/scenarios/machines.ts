@@ -1,4 +1,7 @@
-/** A scenario in which a service on a modelled machine is changed in every way, and the machine fails meanwhile. */
+/**
+ * A scenario in which a service on a modelled machine is changed in every way, and the machine fails
+ * meanwhile.
+ */
 import { paramOfApp } from '../../node/protocol/index.ts';
 import type { Action, Instruction } from '../plan/index.ts';
 import { shopKey } from '../plan/machine-instructions.ts';

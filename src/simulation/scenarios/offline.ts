@@ -1,6 +1,6 @@
 /**
- * Six minutes without a member, under our rule for a payload's age and under the rule of the draft: it refused payloads
- * that are more than five minutes old.
+ * Six minutes without a member, under our rule for a payload's age and under the rule of the draft: it
+ * refused payloads that are more than five minutes old.
  */
 
 import type { SeededRandom } from '../world/seeded-random.ts';

@@ -18,7 +18,10 @@ export function scriptOf(scenario: Scenario, seed: number, nodes: number = scena
   return 'plan' in written ? written : { plan: written };
 }
 
-/** Removes the expected violations from the result, and adds one for each expected violation that did not occur. */
+/**
+ * Removes the expected violations from the result, and adds one for each expected violation that did not
+ * occur.
+ */
 export function playScenario(scenario: Scenario, options: ScenarioOptions): Played {
   const nodes = Math.max(options.nodes ?? scenario.nodes, scenario.nodesMin ?? nodesMinDefault);
   const { mustFail = [], mustBeIn = [], ...script } = scriptOf(scenario, options.seed, nodes);

@@ -1,4 +1,7 @@
-/** Scenarios in which removed nodes go on asking, and in which a thief prepares the grove against its recovery. */
+/**
+ * Scenarios in which removed nodes go on asking, and in which a thief prepares the grove against its
+ * recovery.
+ */
 import type { Scenario } from './scenario.ts';
 import { at, everybody, minute, publishes, second } from './steps.ts';
 

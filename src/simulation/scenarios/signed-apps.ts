@@ -64,7 +64,10 @@ function assigning(random: SeededRandom, title: string): Extract<Instruction, { 
   return { do: 'settings', set: [{ name: signedParam, value: signedValue(title) }, ...values] };
 }
 
-/** A scenario in which members lose their databases, in whole or in part, among the faults of the signed apps' scenario. */
+/**
+ * A scenario in which members lose their databases, in whole or in part, among the faults of the signed apps'
+ * scenario.
+ */
 export const damagedStores: Scenario = {
   name: 'damaged-stores',
   about:

@@ -1,6 +1,7 @@
 /**
  * Runs the frequent writes of one database in batches. A thousand databases that take turns push each other
- * out of the processor's caches, and each write then costs several times as much as in a row of writes to one database.
+ * out of the processor's caches, and each write then costs several times as much as in a row of writes to one
+ * database.
  *
  * A batch is written before the next call that could see its rows, and that call throws the batch's errors.
  */
@@ -17,7 +18,10 @@ export function withBatchedWrites(store: DeployNodeStore): DeployNodeStore {
   /** By author. The store keeps the report with the highest count. */
   const reports = new Map<string, ReportRow>();
   let writes = 0;
-  /** A node asks for its apps and parked payloads at each report. No waiting write creates an app or parks a payload. */
+  /**
+   * A node asks for its apps and parked payloads at each report. No waiting write creates an app or parks a
+   * payload.
+   */
   let hasNoApps = false;
   let hasNothingParked = false;
 

@@ -1,9 +1,13 @@
-/** The conditions of the simulated network: latency, loss, bandwidth, and which nodes cannot reach each other. */
+/**
+ * The conditions of the simulated network: latency, loss, bandwidth, and which nodes cannot reach each other.
+ */
 import { assert } from '../../node/protocol/index.ts';
 import type { SeededRandom } from './seeded-random.ts';
 
 export interface NetworkConditions {
-  /** Mean time from one node to another, milliseconds. Links differ, from half of it to half as much again. */
+  /**
+   * Mean time from one node to another, milliseconds. Links differ, from half of it to half as much again.
+   */
   readonly latencyMs: number;
   /** The share of a link's latency by which a single line may come later, at random. */
   readonly jitter: number;
@@ -52,8 +56,9 @@ export function travel(
 }
 
 /**
- * In which round the last of `datagrams` has come, when each is lost with probability `loss` each time. All have come
- * within r rounds with probability (1 - loss^r)^datagrams; `chance` picks a round from that distribution.
+ * In which round the last of `datagrams` has come, when each is lost with probability `loss` each time. All
+ * have come within r rounds with probability (1 - loss^r)^datagrams; `chance` picks a round from that
+ * distribution.
  */
 export function roundsNeeded(datagrams: number, loss: number, chance: number): number {
   assert(loss >= 0 && loss < 1, 'something must come through');

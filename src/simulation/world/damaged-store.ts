@@ -1,4 +1,7 @@
-/** The fault "the store is damaged": what is left of a member's database, healed as the daemon does at its start. */
+/**
+ * The fault "the store is damaged": what is left of a member's database, healed as the daemon does at its
+ * start.
+ */
 
 import { type DeployNodeStore, deployStoreExtension } from '../../deploy/store/index.ts';
 import { formatTimestamp } from '../../node/protocol/index.ts';
@@ -10,7 +13,10 @@ import {
   withoutTable,
 } from '../../node/store/index.ts';
 
-/** `gone`: nothing is left. `fell-back`: the database is the node's last backup, as after a lost log. Any other word names a table that is lost. */
+/**
+ * `gone`: nothing is left. `fell-back`: the database is the node's last backup, as after a lost log. Any
+ * other word names a table that is lost.
+ */
 export const storeDamages = [
   'gone',
   'fell-back',
@@ -34,7 +40,10 @@ interface Damaging {
   readonly salt: string;
 }
 
-/** The healed database. The recovery file is that of the moment of the damage. Null for a node that does not heal, such as the leader. */
+/**
+ * The healed database. The recovery file is that of the moment of the damage. Null for a node that does not
+ * heal, such as the leader.
+ */
 export function healedAfterDamage(
   store: DeployNodeStore,
   { how, backup, cells, nowMs, salt }: Damaging,

@@ -13,7 +13,10 @@ const below = 4;
 
 export class DueHeap {
   readonly #dues: Due[] = [];
-  /** The sort keys of `#dues` in arrays of their own, because reading each entry would miss the processor's cache. */
+  /**
+   * The sort keys of `#dues` in arrays of their own, because reading each entry would miss the processor's
+   * cache.
+   */
   readonly #ats: number[] = [];
   readonly #orders: number[] = [];
 

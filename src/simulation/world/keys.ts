@@ -1,6 +1,6 @@
 /**
- * The keys of simulated nodes. Signatures are real, but each is verified at most once for the whole world, not once
- * for each node.
+ * The keys of simulated nodes. Signatures are real, but each is verified at most once for the whole world,
+ * not once for each node.
  */
 import { createHash, createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 import { createNodeSigner, createVerifier } from '../../node/keys/index.ts';
@@ -37,7 +37,10 @@ export function simulatedSigner(name: string, verdicts: SignatureVerdicts): Sign
   };
 }
 
-/** Caches the verdict on signed bytes that many nodes share. The signer port promises that such bytes never change. */
+/**
+ * Caches the verdict on signed bytes that many nodes share. The signer port promises that such bytes never
+ * change.
+ */
 export class SignatureVerdicts {
   /** Signatures that were really verified. */
   verified = 0;
@@ -46,7 +49,10 @@ export class SignatureVerdicts {
   /** By key, the newest report that the key signed. */
   readonly #reports = new Map<string, { readonly signature: string; readonly message: Uint8Array }>();
 
-  /** A report that arrives with exactly the bytes and the signature that its key made is valid. Payloads are always verified. */
+  /**
+   * A report that arrives with exactly the bytes and the signature that its key made is valid. Payloads are
+   * always verified.
+   */
   noteSigned(signature: string, message: Uint8Array, publicKey: string): void {
     if (reportDomain.equals(message.subarray(0, reportDomain.length)))
       this.#reports.set(publicKey, { signature, message });

@@ -1,9 +1,10 @@
 /**
  * A machine on which the shop runs, as far as it lies between an app's files and a working service.
  *
- * Grove's records say what it has asked for, so a check that reads them cannot notice a step that Grove leaves out. This model
- * knows nothing of those records. Commands install packages, which reach the disk only with a flush or after half a minute. systemd keeps
- * the unit that it has loaded until it is reloaded. The process keeps what it read at its start. Nothing here follows a file by itself.
+ * Grove's records say what it has asked for, so a check that reads them cannot notice a step that Grove
+ * leaves out. This model knows nothing of those records. Commands install packages, which reach the disk only
+ * with a flush or after half a minute. systemd keeps the unit that it has loaded until it is reloaded. The
+ * process keeps what it read at its start. Nothing here follows a file by itself.
  */
 import type { HookRun } from '../../deploy/ports.ts';
 import { shopSettingsFiles, shopUnitFile } from './shop-app.ts';
@@ -31,7 +32,10 @@ const installMs = 400;
 const probeMs = 50;
 
 export class ModelledMachine {
-  /** While it says so, a restart gives a process that hangs, as when its database is away. systemd sees nothing wrong. */
+  /**
+   * While it says so, a restart gives a process that hangs, as when its database is away. systemd sees
+   * nothing wrong.
+   */
   isJammed: () => boolean = () => false;
   readonly #files: SimulatedFiles;
   readonly #timers: DiskTimers;

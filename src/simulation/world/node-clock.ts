@@ -1,6 +1,6 @@
 /**
- * The clock of a simulated node: virtual timers, a wall clock that may be wrong, and busy times. While the node is
- * busy, for example with a slow disk, its timers and incoming lines wait.
+ * The clock of a simulated node: virtual timers, a wall clock that may be wrong, and busy times. While the
+ * node is busy, for example with a slow disk, its timers and incoming lines wait.
  */
 import type { Clock } from '../../node/ports/index.ts';
 import type { Due } from './due-heap.ts';

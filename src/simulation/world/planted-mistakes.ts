@@ -1,4 +1,7 @@
-/** Faults of one node that need no knowledge of its code: an actor throws, or a call of the store fails, at a chosen step. */
+/**
+ * Faults of one node that need no knowledge of its code: an actor throws, or a call of the store fails, at a
+ * chosen step.
+ */
 import type { AnyActorLogic, AnyActorRef } from 'xstate';
 import { handledEvent } from '../../../actors/index.ts';
 import { StoreError } from '../../node/store/index.ts';
@@ -17,7 +20,10 @@ export class PlantedMistakes {
     this.#note = note;
   }
 
-  /** The actors whose ids begin with `prefix` get `after` more events, and the receiver of the next one throws. */
+  /**
+   * The actors whose ids begin with `prefix` get `after` more events, and the receiver of the next one
+   * throws.
+   */
   throwAfter(system: AnyActorRef['system'], prefix: string, after: number): void {
     let left = after;
     this.#watch?.unsubscribe();

@@ -1,6 +1,6 @@
 /**
- * The commands that apps run on a node's machine. A running command survives the death of the node's process, as a
- * real one does, until it ends or somebody stops it.
+ * The commands that apps run on a node's machine. A running command survives the death of the node's process,
+ * as a real one does, until it ends or somebody stops it.
  */
 import type { Clock } from '../../node/ports/index.ts';
 
@@ -59,7 +59,9 @@ export class Programs {
     this.#watch.began?.(program);
   }
 
-  /** Stops a running command. Returns the number of stopped commands: 0 if the command had already finished. */
+  /**
+   * Stops a running command. Returns the number of stopped commands: 0 if the command had already finished.
+   */
   stop(id: string): number {
     const found = this.#running.get(id);
     if (found === undefined) return 0;

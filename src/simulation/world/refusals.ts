@@ -1,6 +1,7 @@
 /**
- * Records which steps of a plan the grove refused. A refused step changes nothing and so breaks no check: without this list, a plan
- * that does nothing would pass. A request counts as refused until its node says that it is done.
+ * Records which steps of a plan the grove refused. A refused step changes nothing and so breaks no check:
+ * without this list, a plan that does nothing would pass. A request counts as refused until its node says
+ * that it is done.
  */
 import type { SettledRequest } from '../../../actors/index.ts';
 
@@ -27,7 +28,10 @@ export class RefusalBook {
     this.#index = null;
   }
 
-  /** Notes a request, and returns the function that takes its answer. Without an answer, as for a step that has nothing to act on, `reason` stays. */
+  /**
+   * Notes a request, and returns the function that takes its answer. Without an answer, as for a step that
+   * has nothing to act on, `reason` stays.
+   */
   asked(reason: string): (answer: SettledRequest) => void {
     if (this.#index === null) return () => {};
     const step = { index: this.#index, reason };

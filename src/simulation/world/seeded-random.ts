@@ -1,6 +1,6 @@
 /**
- * Randomness of a simulated world. Each use draws from its own stream, so a new draw in one place does not change
- * the others.
+ * Randomness of a simulated world. Each use draws from its own stream, so a new draw in one place does not
+ * change the others.
  */
 import type { Random } from '../../node/ports/index.ts';
 import { encodeHex, nextUint32, type RandomState, seedRandom } from '../../node/protocol/index.ts';

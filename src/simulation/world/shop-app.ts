@@ -1,6 +1,7 @@
 /**
- * The signed app that runs on a modelled machine. Each of its values takes another way to the running process: `mode` through
- * the unit file, `release` through a package that `on_change` installs, and `banner` through a config file.
+ * The signed app that runs on a modelled machine. Each of its values takes another way to the running
+ * process: `mode` through the unit file, `release` through a package that `on_change` installs, and `banner`
+ * through a config file.
  */
 import type { AppDefinition } from '../../deploy/apps/rules/index.ts';
 import { command, renderedFile, textParam } from './definition-parts.ts';

@@ -1,6 +1,6 @@
 /**
- * The disk of a simulated node: a real in-memory database with delays, crashes and a full disk. It outlives the
- * node's process.
+ * The disk of a simulated node: a real in-memory database with delays, crashes and a full disk. It outlives
+ * the node's process.
  */
 
 import type { DeployStore } from '../../deploy/ports.ts';
@@ -145,8 +145,8 @@ function appsOf(
 const memberRowsMax = 200;
 
 /**
- * Each database has a row for each member, a copy of the payload's list for whoever reads the file. In one process that
- * is the square of the grove's size, and nobody reads it.
+ * Each database has a row for each member, a copy of the payload's list for whoever reads the file. In one
+ * process that is the square of the grove's size, and nobody reads it.
  */
 export function memberRows<Row>(members: readonly Row[]): readonly Row[] {
   return members.length > memberRowsMax ? [] : members;

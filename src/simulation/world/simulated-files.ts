@@ -1,4 +1,7 @@
-/** The files that apps write on a simulated machine, and their journal. Both are flushed, so they outlive a power cut. */
+/**
+ * The files that apps write on a simulated machine, and their journal. Both are flushed, so they outlive a
+ * power cut.
+ */
 import { debianArchitecture } from '../../deploy/apps/rules/index.ts';
 
 import type {

@@ -1,6 +1,6 @@
 /**
- * Runs the apps' commands, file writes and signals of a simulated node without processes or files. It records each
- * one and answers after the time and with the result that a test sets.
+ * Runs the apps' commands, file writes and signals of a simulated node without processes or files. It records
+ * each one and answers after the time and with the result that a test sets.
  */
 
 import { createAppChanges } from '../../deploy/apps/changes/app-changes.ts';

@@ -1,6 +1,6 @@
 /**
- * Measures how each payload spread: when each node stored it, over how many hops, and how many redundant copies were
- * sent.
+ * Measures how each payload spread: when each node stored it, over how many hops, and how many redundant
+ * copies were sent.
  */
 
 import type { VersionId } from '../../node/protocol/types.ts';
@@ -104,11 +104,16 @@ export function spreadTimes(spread: Spread) {
     seq,
     reached: times.length,
     expected,
-    /** Milliseconds from the leader's commit until half, 99 % and all of those expected had it; null when that never came. */
+    /**
+     * Milliseconds from the leader's commit until half, 99 % and all of those expected had it; null when that
+     * never came.
+     */
     half_ms: after(Math.ceil(expected / 2)),
     p99_ms: after(Math.ceil(expected * 0.99)),
     all_ms: after(expected),
-    /** Milliseconds until the leader had a report of the version from every member; null when that never came. */
+    /**
+     * Milliseconds until the leader had a report of the version from every member; null when that never came.
+     */
     reported_ms: Number.isNaN(spread.reportedAt) ? null : rounded(spread.reportedAt - publishedAt),
     hops_max: hops.reduce((most, count) => Math.max(most, count), 0),
     /** Payload lines received by each node that is not the leader, on average. */

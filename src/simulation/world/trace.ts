@@ -1,6 +1,6 @@
 /**
- * The trace of a world: everything that happened, in order. One hash covers all records: two identical runs have the
- * same hash. Records are kept in memory only with `--trace`.
+ * The trace of a world: everything that happened, in order. One hash covers all records: two identical runs
+ * have the same hash. Records are kept in memory only with `--trace`.
  */
 import { createHash } from 'node:crypto';
 
@@ -20,7 +20,10 @@ export interface TraceRecord {
   readonly after?: string;
   /** The actor that sent the event. Absent for a request from outside the actors. */
   readonly from?: string;
-  /** For a violation of a user's rule: its time as the plan counts it, and the node's version, as its record `stored` names it. */
+  /**
+   * For a violation of a user's rule: its time as the plan counts it, and the node's version, as its record
+   * `stored` names it.
+   */
   readonly plan_at?: number;
   readonly version?: string;
 }
@@ -32,7 +35,9 @@ export function versionInTrace({ seq, hash }: { readonly seq: number; readonly h
 
 /** A longer trace keeps its newest records. */
 const keptMax = 2_000_000;
-/** Characters that are hashed in one call. One call for each record would cost more than the hashing itself. */
+/**
+ * Characters that are hashed in one call. One call for each record would cost more than the hashing itself.
+ */
 const hashedTogether = 65_536;
 
 export class Trace {
@@ -58,7 +63,10 @@ export class Trace {
     this.#records = this.#records.slice(-keptMax);
   }
 
-  /** A record for readers, such as a change of state. It stays out of the hash, which must not depend on whether anybody reads. */
+  /**
+   * A record for readers, such as a change of state. It stays out of the hash, which must not depend on
+   * whether anybody reads.
+   */
   note(record: TraceRecord, position = this.position): void {
     if (this.keeps) this.#records.splice(Math.max(0, position - this.dropped), 0, record);
   }

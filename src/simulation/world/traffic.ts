@@ -48,7 +48,10 @@ export class Traffic {
     this.bytesReceived[node] = (this.bytesReceived[node] ?? 0) + bytes;
   }
 
-  /** Counts a line by its `bytes` on the link, and returns a short description for the trace, which names its plain length. */
+  /**
+   * Counts a line by its `bytes` on the link, and returns a short description for the trace, which names its
+   * plain length.
+   */
   sent(node: number, line: Uint8Array, bytes: number, message: WholeMessage): string {
     this.#totals.lines += 1;
     this.#totals.bytes += bytes;

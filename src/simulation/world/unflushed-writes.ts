@@ -1,6 +1,6 @@
 /**
- * Simulates what a power cut takes from a disk: every write since the last flush. It copies the database before the
- * first unflushed write, so only nodes that lose power in the plan use it.
+ * Simulates what a power cut takes from a disk: every write since the last flush. It copies the database
+ * before the first unflushed write, so only nodes that lose power in the plan use it.
  */
 import { flushDelayMs } from '../../node/store/index.ts';
 import type { Due } from './due-heap.ts';

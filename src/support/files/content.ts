@@ -5,7 +5,10 @@ const chunkBytesMax = 16_384;
 
 export interface Content {
   readonly size: number;
-  /** The bytes from `start` up to `end`, by default all. Each call reads them anew. Throws the errors of the file system. */
+  /**
+   * The bytes from `start` up to `end`, by default all. Each call reads them anew. Throws the errors of the
+   * file system.
+   */
   chunks(start?: number, end?: number): Iterable<Uint8Array>;
 }
 
@@ -18,7 +21,10 @@ export function bytesOf(content: Content, start: number, end: number): Buffer {
   return Buffer.concat([...content.chunks(start, end)]);
 }
 
-/** The file is open until `use` ends, so it stays readable when it is renamed, or while root has another user's rights. */
+/**
+ * The file is open until `use` ends, so it stays readable when it is renamed, or while root has another
+ * user's rights.
+ */
 export async function withFileContent<Result>(
   path: string,
   use: (content: Content) => Result | Promise<Result>,

@@ -4,8 +4,8 @@ import { dirname, resolve } from 'node:path';
 import { isCode } from './file-reason.ts';
 
 /**
- * Creates a directory and its missing parents. Node's `recursive` option loops for ever on file systems that report
- * a missing directory below an existing one, as /proc does on Linux.
+ * Creates a directory and its missing parents. Node's `recursive` option loops for ever on file systems that
+ * report a missing directory below an existing one, as /proc does on Linux.
  */
 export function makeDirectory(path: string, mode: number): void {
   const missing: string[] = [];

@@ -7,11 +7,14 @@ export interface Disk {
   /** False on a file system whose number of files is used up. */
   readonly hasRoomForFiles: boolean;
   /**
-   * The kind of a network file system, such as `nfs`; null for local file systems, and on platforms without this
-   * information.
+   * The kind of a network file system, such as `nfs`; null for local file systems, and on platforms without
+   * this information.
    */
   readonly network: string | null;
-  /** The kind of a file system whose files are lost at a reboot, such as `tmpfs`; null for others, and where it is unknown. */
+  /**
+   * The kind of a file system whose files are lost at a reboot, such as `tmpfs`; null for others, and where
+   * it is unknown.
+   */
   readonly memory: string | null;
 }
 
@@ -54,7 +57,10 @@ export function spaceOf(directory: string): Space | null {
   }, null);
 }
 
-/** By the options of the file system, and not of the mount: the sandbox of a service mounts a writable `/` read-only. */
+/**
+ * By the options of the file system, and not of the mount: the sandbox of a service mounts a writable `/`
+ * read-only.
+ */
 export function isReadOnly(mounts: string, device: number): boolean {
   return / - \S+ \S* ro(?:,|$)/.test(mountOf(mounts, device) ?? '');
 }
@@ -92,7 +98,8 @@ const overlayKind = 0x794c_7630;
 /** `mounts`: the text of `/proc/self/mountinfo`. */
 export function memoryKind(type: number, device: number, mounts: () => string): string | null {
   if (type !== overlayKind) return memoryKinds.get(type) ?? null;
-  // A Raspberry Pi with a write-protected card writes to an overlay in memory. A container does not see the mount behind its overlay.
+  // A Raspberry Pi with a write-protected card writes to an overlay in memory. A container does not see the
+  // mount behind its overlay.
   const text = mounts();
   const upper = /\bupperdir=([^,\s]+)/.exec(mountOf(text, device) ?? '')?.[1] ?? '';
   const [nearest] = text

@@ -1,4 +1,7 @@
-/** Writes files that are complete or absent after a crash or a power loss. Throws the errors of the file system. */
+/**
+ * Writes files that are complete or absent after a crash or a power loss. Throws the errors of the file
+ * system.
+ */
 
 import { closeSync, fsyncSync, linkSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -9,7 +12,8 @@ import { withOpenFile } from './open-file.ts';
 import { removedAfter } from './scratch.ts';
 
 /**
- * Writes beside the final name and links there: a crash leaves no half of a file, and of two processes one gets `EEXIST`.
+ * Writes beside the final name and links there: a crash leaves no half of a file, and of two processes one
+ * gets `EEXIST`.
  */
 export function createFileDurably(path: string, bytes: Uint8Array | Content, mode: number): void {
   const temporary = writeBeside(path, bytes, mode);
@@ -63,8 +67,8 @@ function openBeside(path: string, mode: number): { readonly temporary: string; r
 function writeBeside(path: string, bytes: Uint8Array | Content, mode: number): string {
   const { temporary, file } = openBeside(path, mode);
   try {
-    // A nearly full disk may accept only a part of the bytes. `writeFileSync` continues until all are written or the
-    // disk reports an error.
+    // A nearly full disk may accept only a part of the bytes. `writeFileSync` continues until all are written
+    // or the disk reports an error.
     for (const chunk of 'chunks' in bytes ? bytes.chunks() : [bytes]) writeFileSync(file, chunk);
     fsyncSync(file);
   } catch (error) {

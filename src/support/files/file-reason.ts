@@ -1,6 +1,9 @@
 /** Errors of the file system: their codes, and their plain words. */
 
-/** Why a file cannot be read or written, to end a sentence that names it. The system's own text for a rare error. */
+/**
+ * Why a file cannot be read or written, to end a sentence that names it. The system's own text for a rare
+ * error.
+ */
 export function fileReason(error: unknown): string {
   return reasons[errorCode(error)] ?? String(Object(lastFailure(error)).message ?? error);
 }
@@ -10,12 +13,18 @@ export function writeReason(error: unknown): string {
   return errorCode(error) === 'ENOENT' ? 'there is no such directory' : fileReason(error);
 }
 
-/** The system's code for an error, or an empty text. It tests no class: in a sandbox such as Jest's, Node's errors have another `Error`. */
+/**
+ * The system's code for an error, or an empty text. It tests no class: in a sandbox such as Jest's, Node's
+ * errors have another `Error`.
+ */
 export function errorCode(error: unknown): string {
   return String(Object(lastFailure(error)).code ?? '');
 }
 
-/** When closing fails after something else has, `using` throws both in a `SuppressedError`, which has no code. This is the later one. */
+/**
+ * When closing fails after something else has, `using` throws both in a `SuppressedError`, which has no code.
+ * This is the later one.
+ */
 export function lastFailure(error: unknown): unknown {
   return Object(error).name === 'SuppressedError' ? Object(error).error : error;
 }

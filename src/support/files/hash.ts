@@ -1,4 +1,7 @@
-/** The hash that names a block, a manifest or a text. The protocol's `sha256Hex` runs in a browser too, and is much slower. */
+/**
+ * The hash that names a block, a manifest or a text. The protocol's `sha256Hex` runs in a browser too, and is
+ * much slower.
+ */
 import { createHash } from 'node:crypto';
 
 /** SHA-256 as lowercase hex. */

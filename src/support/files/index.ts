@@ -1,4 +1,7 @@
-/** Writes files so that they are whole or absent after a crash, and reads files that people have written. Also asks the system for users, host names and the time. */
+/**
+ * Writes files so that they are whole or absent after a crash, and reads files that people have written. Also
+ * asks the system for users, host names and the time.
+ */
 
 export * from './content.ts';
 export * from './directory.ts';

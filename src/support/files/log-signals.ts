@@ -1,6 +1,7 @@
 /**
- * Rules for rotating logs send SIGUSR1 or SIGUSR2. By default, the first opens Node's debugger on a port that every local user can
- * reach, and the second ends the process without a word. This file imports nothing, so that a program can load it first.
+ * Rules for rotating logs send SIGUSR1 or SIGUSR2. By default, the first opens Node's debugger on a port that
+ * every local user can reach, and the second ends the process without a word. This file imports nothing, so
+ * that a program can load it first.
  */
 
 /** Only for Grove's own programs. The library leaves the signals of its host alone. */

@@ -1,7 +1,8 @@
 /**
- * Looks names up as the system does (`/etc/hosts`, DNS, mDNS), in a child process. The system's call cannot be cancelled, and
- * where name servers are silent it hangs for up to minutes. In this process two such calls would make all other names wait, and one
- * would delay the exit. The child lives only while an answer is awaited, or a request is about to be repeated.
+ * Looks names up as the system does (`/etc/hosts`, DNS, mDNS), in a child process. The system's call cannot
+ * be cancelled, and where name servers are silent it hangs for up to minutes. In this process two such calls
+ * would make all other names wait, and one would delay the exit. The child lives only while an answer is
+ * awaited, or a request is about to be repeated.
  */
 import type { ChildProcess } from 'node:child_process';
 import type { LookupFunction } from 'node:net';
@@ -9,8 +10,9 @@ import type { LookupFunction } from 'node:net';
 type Answer = { readonly name: string } & ({ readonly addresses: string[] } | { readonly code: string });
 
 /**
- * A name that hangs takes one thread, however often it is asked for. The child kills itself when its parent is gone, because an
- * orderly exit would wait for such threads. A signal for the whole service reaches the child too, so it ignores those for logs.
+ * A name that hangs takes one thread, however often it is asked for. The child kills itself when its parent
+ * is gone, because an orderly exit would wait for such threads. A signal for the whole service reaches the
+ * child too, so it ignores those for logs.
  */
 const program = `// Looks up host names for Grove.
 const running = new Set();
@@ -27,10 +29,16 @@ process.on('message', (name) => {
 
 /** The system asks its second name server after five seconds, and gives up much later when none answers. */
 export const lookUpMsMax = 10_000;
-/** Node drops the attempt at each address but the last after this time. Its own 250 ms are too short for a satellite line. */
+/**
+ * Node drops the attempt at each address but the last after this time. Its own 250 ms are too short for a
+ * satellite line.
+ */
 const attemptMs = 2_000;
 
-/** Half of them may look names up. Node starts all at once, and aborts where a limit such as `--pids-limit 100` forbids one. */
+/**
+ * Half of them may look names up. Node starts all at once, and aborts where a limit such as
+ * `--pids-limit 100` forbids one.
+ */
 const threads = 32;
 
 const waiting = new Set<{ readonly name: string; settle(answer: Answer): void }>();
@@ -38,7 +46,10 @@ let child: ChildProcess | null = null;
 let keptUntil: AbortSignal | undefined;
 
 // t[impl dial.look-up]
-/** The IP addresses of a name. Rejects with an error that has a `code`: the system's, or `ETIMEOUT` once `signal` aborts. */
+/**
+ * The IP addresses of a name. Rejects with an error that has a `code`: the system's, or `ETIMEOUT` once
+ * `signal` aborts.
+ */
 export function lookUpName(
   name: string,
   signal: AbortSignal,
@@ -71,8 +82,8 @@ export function lookUpName(
 
 // t[impl dial.by-name]
 /**
- * The options for a TCP connection or an HTTP request to `host`. The look-up ends when `signal` aborts. After an answer, its process
- * waits for further names until `keepUntil` aborts.
+ * The options for a TCP connection or an HTTP request to `host`. The look-up ends when `signal` aborts. After
+ * an answer, its process waits for further names until `keepUntil` aborts.
  */
 export function byName(host: string, signal: AbortSignal, keepUntil?: AbortSignal) {
   const lookup: LookupFunction = (name, _options, found) => {
@@ -85,7 +96,8 @@ export function byName(host: string, signal: AbortSignal, keepUntil?: AbortSigna
       (error) => found(error, []),
     );
   };
-  // The system knows `localhost` without a name server, and a health check that asks every few seconds should start no process.
+  // The system knows `localhost` without a name server, and a health check that asks every few seconds should
+  // start no process.
   return {
     autoSelectFamily: true,
     autoSelectFamilyAttemptTimeout: attemptMs,

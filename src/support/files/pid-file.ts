@@ -1,4 +1,7 @@
-/** `lock.pid` of a data directory: the number of the process that holds its lock. Messages use it; the lock does not depend on it. */
+/**
+ * `lock.pid` of a data directory: the number of the process that holds its lock. Messages use it; the lock
+ * does not depend on it.
+ */
 import { join } from 'node:path';
 import { isCode, orElse } from './file-reason.ts';
 import { readBytes } from './read-text.ts';
@@ -8,8 +11,8 @@ export const pidFileName = 'lock.pid';
 const pidFileBytesMax = 64;
 
 /**
- * The process that the file names, if it exists. It may be another program: after a power cut the file stays, and its number is given out
- * again.
+ * The process that the file names, if it exists. It may be another program: after a power cut the file stays,
+ * and its number is given out again.
  */
 export function runningPid(directory: string): number | null {
   const pid = readPid(directory);

@@ -18,7 +18,10 @@ export function expandHome(path: string, environment: NodeJS.Dict<string>): stri
   return join(home, path.slice(2));
 }
 
-/** Null without `HOME` for a user id that has no account, as in a container. An empty `HOME` would mean the working directory. */
+/**
+ * Null without `HOME` for a user id that has no account, as in a container. An empty `HOME` would mean the
+ * working directory.
+ */
 export function homeDirectory({ HOME }: NodeJS.Dict<string>): string | null {
   if (HOME?.startsWith('/')) return HOME;
   return orElse(() => userInfo().homedir || null, null, 'ERR_SYSTEM_ERROR');
@@ -42,14 +45,19 @@ export function readBytesUpTo(path: string, bytesMax: number): Uint8Array {
   });
 }
 
-/** A whole file. Throws the errors of the file system, and an `Error` that names the limit for a longer file. */
+/**
+ * A whole file. Throws the errors of the file system, and an `Error` that names the limit for a longer file.
+ */
 export function readBytes(path: string, bytesMax: number): Buffer {
   const bytes = readBytesUpTo(path, bytesMax + 1);
   if (bytes.length > bytesMax) throw new Error(`it is longer than ${bytesMax} bytes`);
   return Buffer.from(bytes);
 }
 
-/** The text of a file that a person saved. Throws an `Error` that names the file and says what is wrong with it. `remedy` follows a refusal of its content. */
+/**
+ * The text of a file that a person saved. Throws an `Error` that names the file and says what is wrong with
+ * it. `remedy` follows a refusal of its content.
+ */
 export function readTextFile(path: string, bytesMax: number, remedy = ''): string {
   let bytes: Uint8Array;
   try {

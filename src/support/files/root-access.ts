@@ -1,10 +1,12 @@
 /**
  * How root works with files where another user can leave symbolic links.
  *
- * The node's user faces the network and owns the data directory. A link there named `lock.db` would make root's restore overwrite any file
- * of the system, and one named `authorized_keys` would put any file into a backup. Looking for links first is not enough, because one can
- * appear between the look and the use, and SQLite opens its files by name. So root takes the rights of the directory's owner while it works
- * there. Elsewhere it checks the path and then the file that it has opened. For other users than root, nothing here refuses anything.
+ * The node's user faces the network and owns the data directory. A link there named `lock.db` would make
+ * root's restore overwrite any file of the system, and one named `authorized_keys` would put any file into a
+ * backup. Looking for links first is not enough, because one can appear between the look and the use, and
+ * SQLite opens its files by name. So root takes the rights of the directory's owner while it works there.
+ * Elsewhere it checks the path and then the file that it has opened. For other users than root, nothing here
+ * refuses anything.
  */
 
 import { constants, existsSync, lstatSync, readdirSync, readlinkSync, type Stats } from 'node:fs';
@@ -34,8 +36,9 @@ export function isLink(path: string): boolean {
 }
 
 /**
- * Runs `work`, which uses the files `names` of a data directory, with the rights of the directory's owner. `work` must be synchronous, and
- * its modules loaded: that user may be unable to read the installation. Throws `UnsafeLinkError` when one of the files is a link of the node's user.
+ * Runs `work`, which uses the files `names` of a data directory, with the rights of the directory's owner.
+ * `work` must be synchronous, and its modules loaded: that user may be unable to read the installation.
+ * Throws `UnsafeLinkError` when one of the files is a link of the node's user.
  */
 export function inDataDirectory<Result>(
   directory: string,
@@ -48,12 +51,14 @@ export function inDataDirectory<Result>(
   for (const path of names.map((name) => join(directory, name))) {
     const entry = entryAt(path);
     if (entry?.isSymbolicLink() && (entry.uid !== 0 || owner.uid === 0)) throw new UnsafeLinkError(path);
-    // A node that root runs in another user's directory, as in a container, has files that only root can read.
+    // A node that root runs in another user's directory, as in a container, has files that only root can
+    // read.
     isRootsNode ||= entry?.uid === 0 && (entry.mode & 0o077) === 0;
   }
   if (!isRootsNode && asUser(owner, () => entryAt(`${resolve(directory)}/.`)) !== undefined)
     return asUser(owner, work);
-  // Either root owns the node, or its owner cannot enter a parent directory and so cannot swap a path for a link.
+  // Either root owns the node, or its owner cannot enter a parent directory and so cannot swap a path for a
+  // link.
   for (const name of names) safePath(join(directory, name));
   return work();
 }
@@ -73,8 +78,8 @@ function asUser<Result>({ uid, gid }: Stats, work: () => Result): Result {
 }
 
 /**
- * For root, the path without links. Another user's link may only lead to something that belongs to that user, as when a person has moved
- * a directory to another disk. Throws `UnsafeLinkError`.
+ * For root, the path without links. Another user's link may only lead to something that belongs to that user,
+ * as when a person has moved a directory to another disk. Throws `UnsafeLinkError`.
  */
 export function safePath(path: string): string {
   if (!isRoot()) return path;
@@ -96,7 +101,10 @@ export function safePath(path: string): string {
   return walk('/', resolve(path));
 }
 
-/** As `safePath`, and on Linux `use` gets a path that leads to the same file whatever is renamed or linked meanwhile. */
+/**
+ * As `safePath`, and on Linux `use` gets a path that leads to the same file whatever is renamed or linked
+ * meanwhile.
+ */
 export function withSafePath<Result>(path: string, use: (path: string) => Result): Result {
   const safe = safePath(path);
   if (!isRoot() || !existsSync('/proc/self/fd')) return use(safe);
@@ -107,7 +115,10 @@ export function withSafePath<Result>(path: string, use: (path: string) => Result
   });
 }
 
-/** Before root runs a node, which keeps root's rights: checks every link in its data directory. Throws `UnsafeLinkError`. */
+/**
+ * Before root runs a node, which keeps root's rights: checks every link in its data directory. Throws
+ * `UnsafeLinkError`.
+ */
 export function refuseUnsafeLinks(directory: string, depth = 1): void {
   if (!isRoot() || entryAt(safePath(directory))?.isDirectory() !== true || depth > dataDepthMax) return;
   for (const entry of readdirSync(directory, { withFileTypes: true }))

@@ -1,4 +1,7 @@
-/** Files that exist only while some work runs. They may hold a node's keys, so an interrupted command removes them too. */
+/**
+ * Files that exist only while some work runs. They may hold a node's keys, so an interrupted command removes
+ * them too.
+ */
 import { existsSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
@@ -18,9 +21,10 @@ export async function removedAfter<Result>(path: string, work: () => Promise<Res
 }
 
 /**
- * Makes a private directory for a copy of a database. It lies in the data directory, or in the nearest existing parent, because that disk
- * is meant for the database. When that place belongs to another user, who could swap the copy for a link, it lies among the system's
- * temporary files. Throws the errors of the file system.
+ * Makes a private directory for a copy of a database. It lies in the data directory, or in the nearest
+ * existing parent, because that disk is meant for the database. When that place belongs to another user, who
+ * could swap the copy for a link, it lies among the system's temporary files. Throws the errors of the file
+ * system.
  */
 export function makeScratchDirectory(dataDirectory: string): string {
   let place = resolve(dataDirectory);

@@ -1,6 +1,6 @@
 /**
- * Facts about the machine that the system may refuse for a while: without a free file descriptor, or in a unit that forbids AF_NETLINK.
- * Such an error must not fail the actor that asks, so the last answer stands.
+ * Facts about the machine that the system may refuse for a while: without a free file descriptor, or in a
+ * unit that forbids AF_NETLINK. Such an error must not fail the actor that asks, so the last answer stands.
  */
 import { readFileSync } from 'node:fs';
 import { hostname, networkInterfaces, uptime } from 'node:os';

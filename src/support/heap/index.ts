@@ -1,4 +1,7 @@
-/** How the heaps of the daemon and its helper are kept small: they live long on small machines, and work in short bursts. */
+/**
+ * How the heaps of the daemon and its helper are kept small: they live long on small machines, and work in
+ * short bursts.
+ */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
@@ -13,25 +16,28 @@ import { runInNewContext } from 'node:vm';
  * - A helper with `--jitless`, and the C library's `MALLOC_*` variables, gain too little.
  */
 export const heapFlags = [
-  // The young generation stays at two MiB. By default it grows to 32 MiB with bursts of work and never shrinks.
+  // The young generation stays at two MiB. By default it grows to 32 MiB with bursts of work and never
+  // shrinks.
   '--semi-space-growth-factor=1',
   // Waking helper threads costs more than collecting so small a generation.
   '--no-parallel-scavenge',
-  // During a burst the heap may double before all of it is collected. By default V8 may collect after 10 % of growth.
+  // During a burst the heap may double before all of it is collected. By default V8 may collect after 10 % of
+  // growth.
   '--heap-growing-percent=100',
   // One full collection after a burst: later ones free little, and cost as much as several idle minutes.
   '--memory-reducer-gc-count=1',
 ];
 
 /**
- * Gives V8 one helper thread instead of four. On a heap of some ten megabytes four of them take more processor time than they save,
- * and each keeps memory of its own. Node takes this option in its command line only.
+ * Gives V8 one helper thread instead of four. On a heap of some ten megabytes four of them take more
+ * processor time than they save, and each keeps memory of its own. Node takes this option in its command line
+ * only.
  */
 export const helperThreadFlag = '--v8-pool-size=1';
 
 /**
- * Modules of Node that every node uses. Node ships their compiled code, which V8 refuses once a flag has changed. Loading them
- * before that saves a tenth of the processor time of a start.
+ * Modules of Node that every node uses. Node ships their compiled code, which V8 refuses once a flag has
+ * changed. Loading them before that saves a tenth of the processor time of a start.
  */
 const builtInModules = [
   'child_process',
@@ -55,23 +61,32 @@ const idleMs = 60_000;
 /** A process that uses less of a processor is idle. */
 const idleShare = 0.005;
 /**
- * On a slow board the health checks alone take more. So up to this share, a process is also idle if it allocates no more than a few
- * changes would, which is the same on every machine.
+ * On a slow board the health checks alone take more. So up to this share, a process is also idle if it
+ * allocates no more than a few changes would, which is the same on every machine.
  */
 const slowIdleShareMax = 0.05;
 const idleAllocatedBytesMax = 12 * 1_048_576;
 /** A collection costs as much as a few idle minutes, so it waits until there is something to gain. */
 const grownKibibytesMax = 4_096;
-/** The collection blocks for a time that grows with the heap. A larger heap is left to V8, which collects it in steps. */
+/**
+ * The collection blocks for a time that grows with the heap. A larger heap is left to V8, which collects it
+ * in steps.
+ */
 const heapBytesMax = 128 * 1_048_576;
-/** Health checks often repeat each minute too, so a collection that has met one does not wait for the next whole minute. */
+/**
+ * Health checks often repeat each minute too, so a collection that has met one does not wait for the next
+ * whole minute.
+ */
 const postponedMs = 2_000;
 /** After so many tries the process must be idle for another minute. */
 const postponementsMax = 5;
 
 const postponements = new Set<object>();
 
-/** For work with a time limit, such as a health check, which must not lose time to the collection. Call the result when it has ended. */
+/**
+ * For work with a time limit, such as a health check, which must not lose time to the collection. Call the
+ * result when it has ended.
+ */
 export function postponeCollection(): () => void {
   const postponement = {};
   postponements.add(postponement);
@@ -79,8 +94,8 @@ export function postponeCollection(): () => void {
 }
 
 /**
- * After an idle minute, gives back the memory that earlier work has left behind. Only Grove's own programs call this: the heap of a
- * program that embeds a node is not ours to stop.
+ * After an idle minute, gives back the memory that earlier work has left behind. Only Grove's own programs
+ * call this: the heap of a program that embeds a node is not ours to stop.
  */
 export function collectWhenIdle(): void {
   if (process.platform !== 'linux') return;
@@ -125,7 +140,10 @@ function anonymousKibibytes(): number {
   }
 }
 
-/** V8 compacts its heap only after much growth, and the C library keeps free pages that lie between used ones. Compiled code stays. */
+/**
+ * V8 compacts its heap only after much growth, and the C library keeps free pages that lie between used ones.
+ * Compiled code stays.
+ */
 function giveMemoryBack(): void {
   setFlagsFromString('--expose-gc');
   const collect: NodeJS.GCFunction = runInNewContext('gc');

@@ -3,7 +3,10 @@ import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { utf16fromString } from '@exodus/bytes/utf16.js';
 
 interface FileLine {
-  /** Without line end and byte order mark. Where it is not UTF-8, the bytes beyond ASCII are replacement characters. */
+  /**
+   * Without line end and byte order mark. Where it is not UTF-8, the bytes beyond ASCII are replacement
+   * characters.
+   */
   readonly text: string;
   /** The raw bytes of the line, including the line end. */
   readonly bytes: Uint8Array;

@@ -1,6 +1,9 @@
 /** Removes fields without a value from user input. */
 
-/** Removes object fields that hold null, at every depth. Lists keep null entries, because indexes matter there. */
+/**
+ * Removes object fields that hold null, at every depth. Lists keep null entries, because indexes matter
+ * there.
+ */
 export function withoutEmptyFields(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutEmptyFields);
   if (typeof value !== 'object' || value === null) return value;

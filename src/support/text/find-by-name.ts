@@ -1,4 +1,7 @@
-/** Which member or operator key a person means: by its label, its fingerprint, or the beginning of its fingerprint. */
+/**
+ * Which member or operator key a person means: by its label, its fingerprint, or the beginning of its
+ * fingerprint.
+ */
 import { fingerprintDigits, plainFingerprint } from './fingerprints.ts';
 import { plainLabel } from './labels.ts';
 import { didYouMean } from './misspellings.ts';
@@ -35,8 +38,8 @@ export function findByName<Known extends Named>(text: string, known: readonly Kn
 }
 
 /**
- * `findByName` for thousands of names, each of which is compared only with those that it can mean. `isWhole`: the text is no
- * beginning of a fingerprint, so that the label `0042` cannot mean another member by chance.
+ * `findByName` for thousands of names, each of which is compared only with those that it can mean. `isWhole`:
+ * the text is no beginning of a fingerprint, so that the label `0042` cannot mean another member by chance.
  */
 export function nameFinder<Known extends Named>(
   known: readonly Known[],

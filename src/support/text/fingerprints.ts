@@ -6,7 +6,10 @@ const separators = /[\s:.-]/g;
 /** What other programs print before the digits: `SHA256:`, and `sha256 Fingerprint=` of OpenSSL. */
 const digestName = /^\s*sha-?256(?: fingerprint)?\s*[:=]/i;
 
-/** Normalises a fingerprint or its prefix to lowercase digits without separators. Returns any other text unchanged. */
+/**
+ * Normalises a fingerprint or its prefix to lowercase digits without separators. Returns any other text
+ * unchanged.
+ */
 export function plainFingerprint(text: string): string {
   const digits = text.replace(digestName, '').replace(separators, '').replace(/…$/, '').toLowerCase();
   return /^[0-9a-f]+$/.test(digits) ? digits : text;

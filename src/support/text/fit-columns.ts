@@ -1,7 +1,8 @@
 /**
- * The one rule by which text is fitted to a terminal. People copy commands from it and search it for phrases. So a line is broken after
- * a punctuation mark where possible, and otherwise at a blank. A command, a token, a path and a URL are never broken: one that is too long
- * stands on a line of its own. A command is text in backticks, or runs from the name of a program to the end of its clause.
+ * The one rule by which text is fitted to a terminal. People copy commands from it and search it for phrases.
+ * So a line is broken after a punctuation mark where possible, and otherwise at a blank. A command, a token,
+ * a path and a URL are never broken: one that is too long stands on a line of its own. A command is text in
+ * backticks, or runs from the name of a program to the end of its clause.
  */
 
 export const columnsDefault = 80;

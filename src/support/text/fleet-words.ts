@@ -1,4 +1,7 @@
-/** The states in which the leader counts the apps of its members, with their words for the command line and the page. */
+/**
+ * The states in which the leader counts the apps of its members, with their words for the command line and
+ * the page.
+ */
 
 /** Worst first. */
 export const fleetStates = [

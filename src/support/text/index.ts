@@ -1,4 +1,7 @@
-/** Reads text as people type, paste and save it. No module of Node is used, so that the page can import this folder. */
+/**
+ * Reads text as people type, paste and save it. No module of Node is used, so that the page can import this
+ * folder.
+ */
 
 export * from './byte-sizes.ts';
 export * from './decode-text.ts';

@@ -1,8 +1,8 @@
 /** Labels of members and keys as people type them. */
 
 /**
- * In Unicode normal form C, which Macs do not use for the names of files, without blanks around it, and with ordinary blanks: a
- * no-break one looks the same, and Macs type it easily.
+ * In Unicode normal form C, which Macs do not use for the names of files, without blanks around it, and with
+ * ordinary blanks: a no-break one looks the same, and Macs type it easily.
  */
 export function plainLabel(text: string): string {
   return text

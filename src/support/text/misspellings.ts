@@ -10,7 +10,10 @@ export function didYouMean(typed: string, known: readonly string[]): string | nu
   return nearest.length === 0 ? null : `did you mean ${nearest.join(' or ')}?`;
 }
 
-/** Like `didYouMean`, for a name that may be new on purpose. Another number, as in `ward-2` beside `ward-1`, is no slip. */
+/**
+ * Like `didYouMean`, for a name that may be new on purpose. Another number, as in `ward-2` beside `ward-1`,
+ * is no slip.
+ */
 export function didYouMeanInstead(typed: string, known: readonly string[]): string | null {
   const unnumbered = (name: string) => name.replaceAll(/\d/g, '');
   const others = known.filter((name) => name === typed || unnumbered(name) !== unnumbered(typed));
@@ -23,7 +26,10 @@ export function withHint(problem: string, typed: string, known: readonly string[
   return hint === null ? problem : `${problem}: ${hint}`;
 }
 
-/** The known names that differ by the fewest slips, whatever their letter case. The list is empty for a known name. */
+/**
+ * The known names that differ by the fewest slips, whatever their letter case. The list is empty for a known
+ * name.
+ */
 export function nearestNames(typed: string, known: readonly string[]): readonly string[] {
   if (known.includes(typed)) return [];
   const folded = typed.toLowerCase();
@@ -34,7 +40,10 @@ export function nearestNames(typed: string, known: readonly string[]): readonly 
   return [];
 }
 
-/** `editDistance(one, other) <= edits` without its table, because a file may have each of its names compared with 2,000 labels. */
+/**
+ * `editDistance(one, other) <= edits` without its table, because a file may have each of its names compared
+ * with 2,000 labels.
+ */
 function isWithin(edits: number, one: string, other: string): boolean {
   if (one === other) return true;
   if (edits === 0 || Math.abs(one.length - other.length) > edits) return false;

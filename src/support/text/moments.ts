@@ -4,7 +4,10 @@ const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 const dayMs = 24 * hourMs;
 
-/** `19:35` today, `Tuesday 19:35` in the last week, `3 March 19:35` before that. Default time zone: the machine's. */
+/**
+ * `19:35` today, `Tuesday 19:35` in the last week, `3 March 19:35` before that. Default time zone: the
+ * machine's.
+ */
 export function momentText(atMs: number, nowMs: number, timeZone?: string): string {
   const { time, day, weekday } = partsOf(atMs, timeZone);
   if (Math.abs(nowMs - atMs) < 2 * dayMs && day === partsOf(nowMs, timeZone).day) return time;
@@ -84,8 +87,9 @@ const spanUnits = [
 ] as const;
 
 /**
- * A duration for people. A `rough` one suits an age, whose text should seldom change: `less than a minute`, `2 min`, `3 h`, `5 days`.
- * A `fine` one suits a wait or a measurement: `250 ms`, `1.5 s`, `2 min 30 s`, `3 h`.
+ * A duration for people. A `rough` one suits an age, whose text should seldom change: `less than a minute`,
+ * `2 min`, `3 h`, `5 days`. A `fine` one suits a wait or a measurement: `250 ms`, `1.5 s`, `2 min 30 s`,
+ * `3 h`.
  */
 export function spanText(ms: number, detail: 'rough' | 'fine' = 'rough'): string {
   if (detail === 'rough' && ms < minuteMs) return 'less than a minute';
@@ -98,11 +102,13 @@ export function spanText(ms: number, detail: 'rough' | 'fine' = 'rough'): string
 }
 
 /**
- * The zone of this process, by a name that every Node knows. For an empty `TZ`, or one such as `GMT+2`, Node has no such name, or one
- * with the wrong sign. Then it is the zone of the present offset, and undefined if there is none.
+ * The zone of this process, by a name that every Node knows. For an empty `TZ`, or one such as `GMT+2`, Node
+ * has no such name, or one with the wrong sign. Then it is the zone of the present offset, and undefined if
+ * there is none.
  */
 export function ownTimeZone(nowMs: number): string | undefined {
-  // `Intl` needs 20 ms for the name. `Temporal`, where Node has it, is quick, but calls a zone without a name UTC.
+  // `Intl` needs 20 ms for the name. `Temporal`, where Node has it, is quick, but calls a zone without a name
+  // UTC.
   const { Temporal } = globalThis as { readonly Temporal?: { readonly Now: { timeZoneId(): string } } };
   const name: string | undefined =
     Temporal?.Now.timeZoneId() ?? Intl.DateTimeFormat().resolvedOptions().timeZone;

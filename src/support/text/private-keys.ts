@@ -1,4 +1,7 @@
-/** Finds private keys in text formats. Parsers and manuals have a key's header too, so a header counts only with key material after it. */
+/**
+ * Finds private keys in text formats. Parsers and manuals have a key's header too, so a header counts only
+ * with key material after it.
+ */
 
 /** A key's material begins within so many characters after its header. */
 export const keyCharactersMax = 16_384;
@@ -29,8 +32,8 @@ export function hasKeyMaterial(text: string): boolean {
 }
 
 /**
- * More than half of base64 is capitals and digits. An identifier has few such characters, and a placeholder does
- * not mix upper and lower case.
+ * More than half of base64 is capitals and digits. An identifier has few such characters, and a placeholder
+ * does not mix upper and lower case.
  */
 function looksRandom(word: string): boolean {
   return /[a-z]/.test(word) && /[A-Z]/.test(word) && 4 * word.replace(/[^A-Z\d]/g, '').length >= word.length;

@@ -12,7 +12,10 @@ interface NamedRelease {
 /** The length of a short digest, as in a member's report. */
 export const releaseDigits = 12;
 
-/** What `apps rollback --to` takes: the version that first published the release, or else the start of its digest. */
+/**
+ * What `apps rollback --to` takes: the version that first published the release, or else the start of its
+ * digest.
+ */
 export function releaseId({ seq, digest }: NamedRelease): string {
   return seq === undefined ? digest.slice(0, releaseDigits) : String(seq);
 }

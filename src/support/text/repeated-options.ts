@@ -8,7 +8,10 @@ interface CommandLine {
   on(event: string, listener: (text: string | null | undefined) => void): unknown;
 }
 
-/** Call it before parsing. `lost` gets a sentence when a second value replaces the first. It quotes neither, since either may be a secret. */
+/**
+ * Call it before parsing. `lost` gets a sentence when a second value replaces the first. It quotes neither,
+ * since either may be a secret.
+ */
 export function onRepeatedOption(command: CommandLine, lost: (sentence: string) => void): void {
   for (const option of command.options) {
     const texts = new Set<unknown>();

@@ -1,10 +1,19 @@
-/** Recognises values that are probably secrets, by the name of the param or by their content, before every member can read them. */
+/**
+ * Recognises values that are probably secrets, by the name of the param or by their content, before every
+ * member can read them.
+ */
 
-/** A word that stands for a secret wherever it is in a name, as in `db-password-replica`, `pgpassword` and `adminpass`. */
+/**
+ * A word that stands for a secret wherever it is in a name, as in `db-password-replica`, `pgpassword` and
+ * `adminpass`.
+ */
 const secretWord =
   /(?:password|passwd|passphrase|secret|token|pass|pwd?|psk|credentials?|(?:api|app|private|secret|access|auth|signing|encryption|master|preshared)key)(?:hash)?$/;
 
-/** A last word in the plural, as in `api-keys` and `db-passwords`. `max-tokens` is a number, and no list of secrets. */
+/**
+ * A last word in the plural, as in `api-keys` and `db-passwords`. `max-tokens` is a number, and no list of
+ * secrets.
+ */
 const plural = /(?<=key|password|passphrase|secret|(?<!(?:^|-)(?:max|min|num)-(?:[a-z]{1,16}-)?)token)s$/;
 
 /** Words that end like one for a secret. */
@@ -21,7 +30,9 @@ const harmlessKey =
 const aboutSecret =
   /^(?:ur[il]|endpoint|host|port|file|filename|path|dir|directory|command|cmd|name|id|arn|ref|type|format|method|mode|algorithm|alg|provider|backend|driver|store|header|field|prefix|issuer|audience|scopes?|policy|authentication|length|len|size|bits|rounds|count|limit|min|max|ttl|age|lifetime|expiry|expires|expiration|timeout|interval|ms|secs|seconds|minutes|hours|days|enabled?|required|through|label|prompt|hint|version|iterations|validity|expire|subject|price|public|pub)$/;
 
-/** Words at the end of a name that only say which one it is, or in which form: `token-url-prod`, `salt-hex`. */
+/**
+ * Words at the end of a name that only say which one it is, or in which form: `token-url-prod`, `salt-hex`.
+ */
 const qualifiers =
   /(?:-(?:base|base64|b64|hex|pem|hash|old|new|previous|prod|production|staging|dev|test|live|v\d|(?<=expires?-)in)|-?\d{1,4}){1,3}$/;
 
@@ -43,7 +54,10 @@ const captchaKey = /(?:captcha|turnstile)-(?:v\d-)?site-key$/;
 const upstream = /^(?:https?:\/\/|unix:)/;
 const passingModule = /^(?:proxy|fastcgi|uwsgi|scgi|grpc|memcached)$/;
 
-/** What joins a name to its value: `=` anywhere, `:` in a line or a record, a field `value`, a call such as `define` or `getenv`, and an XML element. */
+/**
+ * What joins a name to its value: `=` anywhere, `:` in a line or a record, a field `value`, a call such as
+ * `define` or `getenv`, and an XML element.
+ */
 const joint =
   /(?:["']\]?)?[ \t]{0,32}(?:=>|=(?!=)|(?<=^[ \t-]{0,32}[\w.-]{1,64} {0,32}|["'] ?):|(?<=[{,] ?[\w-]{1,64}): )|", ?"value" ?:|" value=|(?<=(?:define|env|get)\( ?["']\w{1,64})["'],|(?<=<(?:entry key=.)?[\w.-]{1,64})["']?>/;
 /** A value in quotes, or a bare one up to the next pair, a comment or the end of the line. */
@@ -63,7 +77,10 @@ const harmlessPair =
 const queryGap =
   /(?<=[?&])[\w.-]{1,64}=(?:\$?\{[\w.-]{1,64}\}|\{\{[\w.-]{1,64}\}\}|<[\w.-]{1,64}>)(?![^\s&#"'])/g;
 
-/** Elsewhere a gap says what it stands for, as `{accessToken}` does. Other text between braces may be a password, as ODBC quotes one. */
+/**
+ * Elsewhere a gap says what it stands for, as `{accessToken}` does. Other text between braces may be a
+ * password, as ODBC quotes one.
+ */
 const placeholder = /^\{[a-z_-]{0,32}(?:token|key|secret|pass(?:word)?|pwd?)\}(?![^\s&;,#/"'])/i;
 
 /** What a `day-pass` or a `wash-token` costs. */
@@ -76,7 +93,10 @@ const variable = /^(?:\$[{(]|\$[A-Z_]+$|\{\{|<.*>|%[({]|%\w+%$)/;
 /** A path in that place. A random password may begin with a slash too, but it mixes capitals and digits. */
 const path = /^(?!.*[A-Z].*\d|.*\d.*[A-Z])\/[a-z][a-z._-]*(?:\/[\w.-]+)*$/;
 
-/** What each pattern finds. The lengths are bounded, so that a long value takes time in proportion to its length. */
+/**
+ * What each pattern finds. The lengths are bounded, so that a long value takes time in proportion to its
+ * length.
+ */
 const secretContents: readonly (readonly [pattern: RegExp, what: string])[] = [
   [/-----BEGIN (?:[A-Z0-9]{1,16} ){0,3}PRIVATE KEY|\bAGE-SECRET-KEY-1/, 'a private key'],
   [/\b(AKIA|ASIA)[0-9A-Z]{16}\b/, 'an access key of AWS'],
@@ -96,7 +116,10 @@ const secretContents: readonly (readonly [pattern: RegExp, what: string])[] = [
 const plainlyNamed =
   /(?:^|[\s;,{"'?&])(?:password|passwd|secret|token)["']?\s{0,9}[:=]\s{0,9}["']?(?=([^\s"']{4,99}))/gi;
 
-/** Patterns for the credentials of an HTTP request. Each captures the secret, unless that begins like a variable or a placeholder. */
+/**
+ * Patterns for the credentials of an HTTP request. Each captures the secret, unless that begins like a
+ * variable or a placeholder.
+ */
 const requestCredentials = [
   /\bAuthorization["']?(?:[ \t]{0,9}(?:=>|[:=,])[ \t]{0,9}["']?| ["'])(?:Bearer|Basic|Token) +((?:\d{1,20}[|:])?[\w.~+/-]{6,200})/gi,
   /^Bearer +((?=[\w.~+/-]{0,99}\d)[\w.~+/-]{6,200})/g,
@@ -113,7 +136,10 @@ export function secretFormIn(text: string): string | null {
   return secretContents.find(([pattern]) => pattern.test(text))?.[1] ?? null;
 }
 
-/** The pairs of a text whose name is that of a secret, in the syntax of any file of settings, query or connection string. */
+/**
+ * The pairs of a text whose name is that of a secret, in the syntax of any file of settings, query or
+ * connection string.
+ */
 export function namedSecretsIn(text: string) {
   return [...text.matchAll(pairs)].flatMap(({ groups }) => {
     const { name = '', quoted, bare = '' } = groups ?? {};
@@ -126,7 +152,8 @@ export function namedSecretsIn(text: string) {
 /** Names the kind of secret that the value seems to contain; null if it looks harmless. */
 export function secretIn(name: string, written: string): string | null {
   const value = written.replace(queryGap, '');
-  // The templates of a signed app are full of lines such as `password = {{password}}`, and its signer has read them.
+  // The templates of a signed app are full of lines such as `password = {{password}}`, and its signer has
+  // read them.
   if (name.startsWith('app-') && value.includes('\n-----BEGIN SSH SIGNATURE-----')) return null;
   const form = secretFormIn(value);
   if (form !== null) return form;
@@ -137,8 +164,9 @@ export function secretIn(name: string, written: string): string | null {
 }
 
 /**
- * The kind of secret that a plain value would give away by mistake; null if it looks harmless, or plain text was chosen.
- * `kind`: the one that the operator has named. `present`: the plain values that the name has already.
+ * The kind of secret that a plain value would give away by mistake; null if it looks harmless, or plain text
+ * was chosen. `kind`: the one that the operator has named. `present`: the plain values that the name has
+ * already.
  */
 export function secretByMistake(
   param: { readonly name: string; readonly value: string; readonly kind?: string | null | undefined },

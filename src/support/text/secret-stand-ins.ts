@@ -1,6 +1,7 @@
 /**
- * Recognises text that stands in for a secret: ciphertext, a placeholder or a pointer, left by a job that skipped a step. No command
- * shows the value of a secret, so the mistake would first show when the apps of every member fail.
+ * Recognises text that stands in for a secret: ciphertext, a placeholder or a pointer, left by a job that
+ * skipped a step. No command shows the value of a secret, so the mistake would first show when the apps of
+ * every member fail.
  */
 
 interface StandIn {
@@ -41,7 +42,10 @@ const wrappings: readonly StandIn[] = [
   standIn(/^(?:[./]{0,99}git)?\/annex\/objects\//, 'a pointer of git-annex', 'run `git annex get` first'),
 ];
 
-/** These forms are ordinary text in a plain value. A password that merely contains `$` or braces does not match. */
+/**
+ * These forms are ordinary text in a plain value. A password that merely contains `$` or braces does not
+ * match.
+ */
 const references: readonly StandIn[] = [
   standIn(/^$/, 'empty', 'check the file or the command that gives it'),
   standIn(/^op:\/\/[^/]+\/./, 'a reference to 1Password', 'run `op inject` first'),
@@ -63,12 +67,18 @@ const references: readonly StandIn[] = [
   ),
 ];
 
-/** What `jq -r` and others print for a missing field. A .env file may mean `null`, so this counts only where it replaces a secret. */
+/**
+ * What `jq -r` and others print for a missing field. A .env file may mean `null`, so this counts only where
+ * it replaces a secret.
+ */
 export function isWordForNothing(text: string): boolean {
   return /^(?:null|NULL|undefined|None|nil|<nil>|<no value>)$/.test(text.trim());
 }
 
-/** Why the text cannot be a secret's value, to end a sentence that begins with the value's name; null when it can. */
+/**
+ * Why the text cannot be a secret's value, to end a sentence that begins with the value's name; null when it
+ * can.
+ */
 export function standInProblem(text: string): string | null {
   return problemAmong([...wrappings, ...references], text);
 }

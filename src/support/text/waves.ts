@@ -1,9 +1,9 @@
 /**
  * Reads who is to try a change, as people type it on the command line and on the page.
  *
- * Shops often go by their numbers, and a fingerprint may begin without a letter. Such a name, read as a number of members, would
- * give an untried value to the whole fleet. So `name:` and `count:` say which is meant, and a number that may be either is refused.
- * The name of a group is never a number, and has no comma.
+ * Shops often go by their numbers, and a fingerprint may begin without a letter. Such a name, read as a
+ * number of members, would give an untried value to the whole fleet. So `name:` and `count:` say which is
+ * meant, and a number that may be either is refused. The name of a group is never a number, and has no comma.
  */
 
 import { foldCase, type Named, prefixDigitsMin } from './find-by-name.ts';
@@ -16,8 +16,8 @@ export type ReadWave =
   { readonly ok: true; readonly value: TypedWave } | { readonly ok: false; readonly reason: string };
 
 /**
- * Jobs that were copied from the manual have `--try-on 2`, and a new site called 2 must not stop them. If the site was meant, the
- * trial still reaches only two members.
+ * Jobs that were copied from the manual have `--try-on 2`, and a new site called 2 must not stop them. If the
+ * site was meant, the trial still reaches only two members.
  */
 const plainCountMax = 2;
 /** From here on, a number is more likely a mistyped name than a count that is too high. */

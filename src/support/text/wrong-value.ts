@@ -13,7 +13,10 @@ export function showingValue(message: string): { message: string; params: { show
   return { message, params: { showsValue: true } };
 }
 
-/** True when a value has the wrong type, range or form. A wrong length or a missing map is clear without the value. */
+/**
+ * True when a value has the wrong type, range or form. A wrong length or a missing map is clear without the
+ * value.
+ */
 export function showsValue(issue: SchemaIssue): boolean {
   switch (issue.code) {
     case 'invalid_type':

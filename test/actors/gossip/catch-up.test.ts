@@ -3,7 +3,10 @@ import { expect, it, onTestFinished } from 'vitest';
 import { historyVersionsMax } from '../../../src/node/protocol/limits.ts';
 import { TestGrove, type TestNode } from '../test-grove.ts';
 
-/** Returns the bytes of each payload line that the member gets after it missed so many changes. Both nodes restart meanwhile. */
+/**
+ * Returns the bytes of each payload line that the member gets after it missed so many changes. Both nodes
+ * restart meanwhile.
+ */
 async function linesAfterMissing(changes: number): Promise<readonly number[]> {
   const grove = new TestGrove({ isBare: true });
   onTestFinished(() => grove.close());

@@ -1,4 +1,7 @@
-/** How payloads spread among whole nodes, some of them played by the test; everything real but network and clock. */
+/**
+ * How payloads spread among whole nodes, some of them played by the test; everything real but network and
+ * clock.
+ */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { DeployStore } from '../../../src/deploy/ports.ts';
 import { diffCanonical, digestPayload, encodePatchLine } from '../../../src/node/protocol/index.ts';

@@ -17,7 +17,10 @@ import { brings, greets, opens, says, stores } from '../../node/protocol/gossip/
 /** Milliseconds until every announcement of the first payload is sent. */
 const settlingMs = 10_000;
 
-/** A tree actor with links `a` and `b`, whose peer actors record each event with its time. Both ends hold `p5`, which link `a` brought. */
+/**
+ * A tree actor with links `a` and `b`, whose peer actors record each event with its time. Both ends hold
+ * `p5`, which link `a` brought.
+ */
 function startTree() {
   const manual = new ManualClock();
   const clock = Object.assign(manual, { monotonicMs: () => manual.now() });

@@ -1,4 +1,6 @@
-/** One link as an actor, over real QUIC on loopback: the test holds the other end and writes lines by hand. */
+/**
+ * One link as an actor, over real QUIC on loopback: the test holds the other end and writes lines by hand.
+ */
 
 import { describe, expect, it, vi } from 'vitest';
 import { type AnyEventObject, createActor, sendTo, setup } from 'xstate';

@@ -66,7 +66,10 @@ function append(from: number, to = from): string[] {
   return numbers.map((seq) => log.append({ type: 'grove.leader-state-recovered', seq }).id);
 }
 
-/** A reader that takes `appetite` deliveries at a time; notes numbers, gaps and the word that it is up to date. */
+/**
+ * A reader that takes `appetite` deliveries at a time; notes numbers, gaps and the word that it is up to
+ * date.
+ */
 function read(since: string | null, appetite = Number.POSITIVE_INFINITY) {
   const notes: (number | string)[] = [];
   let hungry = appetite;

@@ -54,7 +54,10 @@ describe('a subscriber that uses its node while it handles an event', () => {
     node.events.splice(0);
   }
 
-  /** Lets the grove settle, and checks that both nodes reported these versions once each and hold the last one. */
+  /**
+   * Lets the grove settle, and checks that both nodes reported these versions once each and hold the last
+   * one.
+   */
   function expectPublished(seqs: readonly number[]): void {
     grove.advance(1_000);
     for (const node of [leader, member]) {

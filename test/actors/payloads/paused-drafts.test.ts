@@ -48,7 +48,10 @@ beforeEach(async () => {
 });
 afterEach(() => grove.close());
 
-/** The leader starts with a report of each site. The sites are off, so it holds its changes until the time-out. */
+/**
+ * The leader starts with a report of each site. The sites are off, so it holds its changes until the
+ * time-out.
+ */
 async function restartLeader(): Promise<void> {
   await leader.stop();
   const reports = (store: GroveStore) => {

@@ -1,4 +1,7 @@
-/** A change on the leader, from the request to every member's store: everything real but the network and the clock. */
+/**
+ * A change on the leader, from the request to every member's store: everything real but the network and the
+ * clock.
+ */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { TestGrove, type TestNode } from '../test-grove.ts';
 

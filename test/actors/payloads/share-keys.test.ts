@@ -1,4 +1,7 @@
-/** When a leader publishes the key of the secrets for members that lack it, and how seldom nodes check for that. */
+/**
+ * When a leader publishes the key of the secrets for members that lack it, and how seldom nodes check for
+ * that.
+ */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
 import { shareKeys } from '../../../actors/index.ts';

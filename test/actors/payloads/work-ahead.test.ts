@@ -1,4 +1,7 @@
-/** A large grove's leader drafts a removal, and judges the releases of its apps, in turns before the one in which it signs. */
+/**
+ * A large grove's leader drafts a removal, and judges the releases of its apps, in turns before the one in
+ * which it signs.
+ */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { plainWork } from '../../../actors/payloads/payload-work.ts';
 import { canonicalBytes, payloadView } from '../../../src/node/protocol/index.ts';

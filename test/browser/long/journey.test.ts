@@ -1,4 +1,6 @@
-/** A day's work on the leader's page, with real nodes and a real browser. Only `npm run test:long` plays it. */
+/**
+ * A day's work on the leader's page, with real nodes and a real browser. Only `npm run test:long` plays it.
+ */
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
@@ -26,7 +28,8 @@ const forms = variations<typeof plain & { readonly way: keyof typeof ways; reado
 
 it.for(forms)(
   'an operator adds machines, tries two releases, finds the member that is off and reverts: $way, $where',
-  // With 2,000 members, the reports of 30 versions take minutes of processor time, and other test files run meanwhile.
+  // With 2,000 members, the reports of 30 versions take minutes of processor time, and other test files run
+  // meanwhile.
   { timeout: 1_800_000 },
   async ({ machines, reported, isSlow, way }, { place, browser, onTestFinished }) => {
     const large = reported === 0 ? null : await growLargeGrove(place, reported);

@@ -1,6 +1,7 @@
 /**
- * Pictures of every view of a grove of real nodes: light, dark and on a phone. `npm run screenshots` names a folder for them in
- * GROVE_SCREENSHOTS. `npm run test:long` takes the pictures on a phone only and deletes them, to see that the clicks still work.
+ * Pictures of every view of a grove of real nodes: light, dark and on a phone. `npm run screenshots` names a
+ * folder for them in GROVE_SCREENSHOTS. `npm run test:long` takes the pictures on a phone only and deletes
+ * them, to see that the clicks still work.
  */
 import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,8 @@
 /**
- * Operators find and fix the faults of three sites through `seedling-ctl page --host`. The sites and the laptop with the browser
- * are behind NATs of their own, no node has `--inspect`, and no command runs on a site. A shared directory stands for what the
- * sites depend on: a file server with their definitions, a mirror with releases, and their services.
+ * Operators find and fix the faults of three sites through `seedling-ctl page --host`. The sites and the
+ * laptop with the browser are behind NATs of their own, no node has `--inspect`, and no command runs on a
+ * site. A shared directory stands for what the sites depend on: a file server with their definitions, a
+ * mirror with releases, and their services.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** The commands and the page of a leader show the state of each of its 15 members, six of which are linked only with other members. */
+/**
+ * The commands and the page of a leader show the state of each of its 15 members, six of which are linked
+ * only with other members.
+ */
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { canMount } from '../../processes/small-disk.ts';

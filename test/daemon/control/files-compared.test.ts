@@ -46,7 +46,8 @@ it('the files of two hundred apps are read once, and only looked at when they ar
     ...actions,
     compareFile: (request, done) =>
       actions.compareFile(request, (outcome) => {
-        // For a file with unchanged size and times the survey returns the earlier result without reading the content.
+        // For a file with unchanged size and times the survey returns the earlier result without reading the
+        // content.
         if (!outcome.ok || outcome.result.state !== 'same' || outcome.result.file !== request.known)
           reads += 1;
         done(outcome);

@@ -1,4 +1,7 @@
-/** A leader, one member in the group `staging` and three in `sites`, on the virtual clock. Each release of `shop` starts with its title. */
+/**
+ * A leader, one member in the group `staging` and three in `sites`, on the virtual clock. Each release of
+ * `shop` starts with its title.
+ */
 
 import { cpSync } from 'node:fs';
 import { expect, onTestFinished } from 'vitest';

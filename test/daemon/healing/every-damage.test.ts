@@ -1,4 +1,7 @@
-/** Each page of a member's database, and each file of its directory, is damaged in turn: a seeded sample, and all in a long run. */
+/**
+ * Each page of a member's database, and each file of its directory, is damaged in turn: a seeded sample, and
+ * all in a long run.
+ */
 import { readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
@@ -28,7 +31,10 @@ async function sampleOf<Case>(cases: readonly Case[], count: number): Promise<re
 
 type Site = Awaited<ReturnType<typeof leaderAndSite>>;
 
-/** The site is off while the leader publishes release 3. It comes back with its apps, and never runs release 1 again. */
+/**
+ * The site is off while the leader publishes release 3. It comes back with its apps, and never runs release 1
+ * again.
+ */
 async function expectToComeBack(
   grove: Site,
   putBack: () => void,

@@ -170,7 +170,10 @@ describe('a member whose database is gone', () => {
 
   // g[verify healing.withdrawn]
   describe('with an unconfirmed change of a signed app that was withdrawn meanwhile', () => {
-    /** The site is off, its database is gone, and `gate.conf` has the untested text. The app's first undo ends with `undoEnd`. */
+    /**
+     * The site is off, its database is gone, and `gate.conf` has the untested text. The app's first undo ends
+     * with `undoEnd`.
+     */
     async function withdrawGate(undoEnd: string, confirm: object = {}) {
       const grove = await leaderAndSite();
       const { leader, site, dataDir, machine, key, read } = grove;

@@ -1,4 +1,7 @@
-/** A leader and a site with a signed app and a local one, as real nodes in this process, and the ways to damage the site. */
+/**
+ * A leader and a site with a signed app and a local one, as real nodes in this process, and the ways to
+ * damage the site.
+ */
 import {
   closeSync,
   cpSync,
@@ -122,7 +125,10 @@ export function recorded({ dataDir, system }: OperatedNode, release: string): Pr
   });
 }
 
-/** Copies directories as they are now, which is what a power cut leaves of a running node. Returns the function that puts them back. */
+/**
+ * Copies directories as they are now, which is what a power cut leaves of a running node. Returns the
+ * function that puts them back.
+ */
 export function snapshotOf(...directories: readonly string[]): () => void {
   const copies = directories.map((directory) => {
     const copy = temporaryDirectory();
@@ -172,7 +178,9 @@ function editRecoveryFile(dataDir: string, edit: (name: string, value: unknown) 
   return writeRecoveryFile(dataDir, JSON.parse(JSON.stringify(readRecoveryFile(dataDir), edit)));
 }
 
-/** The pages of a closed database that hold something, and the first one of its reserve. They count from 0. */
+/**
+ * The pages of a closed database that hold something, and the first one of its reserve. They count from 0.
+ */
 export function usedPages(path: string): readonly number[] {
   const database = new SqliteDatabase(path);
   const pages = database
@@ -183,7 +191,10 @@ export function usedPages(path: string): readonly number[] {
   return pages;
 }
 
-/** A write of another connection makes the running node read its pages from the file again. `page` counts from 0. */
+/**
+ * A write of another connection makes the running node read its pages from the file again. `page` counts from
+ * 0.
+ */
 export function zeroPageUnderNode(path: string, page: number): void {
   const database = new SqliteDatabase(path);
   database.exec("REPLACE INTO grove_former_labels (label) VALUES ('other'); PRAGMA wal_checkpoint(TRUNCATE)");

@@ -1,4 +1,7 @@
-/** A write-ahead log that an earlier copy has left beside the database, and the logs of crashes, which must not be taken for one. */
+/**
+ * A write-ahead log that an earlier copy has left beside the database, and the logs of crashes, which must
+ * not be taken for one.
+ */
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';

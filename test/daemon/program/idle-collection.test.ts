@@ -1,4 +1,7 @@
-/** The collection of an idle process. Each case runs in a process of its own, whose timers it advances by hand. */
+/**
+ * The collection of an idle process. Each case runs in a process of its own, whose timers it advances by
+ * hand.
+ */
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { promisify } from 'node:util';

@@ -1,4 +1,7 @@
-/** What follows from the table of settings besides their values: the reference, the bug report, hidden passwords, and `--check`. */
+/**
+ * What follows from the table of settings besides their values: the reference, the bug report, hidden
+ * passwords, and `--check`.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

@@ -37,7 +37,8 @@ function expectedTree(files: Release) {
   return Object.fromEntries(entries);
 }
 
-// g[verify copies.directory] g[verify copies.emptied] g[verify copies.links] g[verify copies.keep] g[verify copies.set-aside]
+// g[verify copies.directory] g[verify copies.emptied] g[verify copies.links] g[verify copies.keep]
+// g[verify copies.set-aside]
 it('the target equals the release in force after any releases, undos, repairs and kills', {
   timeout: 1_800_000,
 }, async () => {

@@ -1,4 +1,7 @@
-/** An app with a carried directory, on the real file system, in a process that can be killed between any two accesses. */
+/**
+ * An app with a carried directory, on the real file system, in a process that can be killed between any two
+ * accesses.
+ */
 import { lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';

@@ -1,4 +1,7 @@
-/** The fields that stand in for shell. Scripts play apt and systemd here; `npm run test:packages -- declared` has the real ones. */
+/**
+ * The fields that stand in for shell. Scripts play apt and systemd here; `npm run test:packages -- declared`
+ * has the real ones.
+ */
 import type { ChildProcess } from 'node:child_process';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
@@ -32,7 +35,10 @@ function accepted(fields: string) {
   return file.ok ? file : expect.unreachable(JSON.stringify(file.problems));
 }
 
-/** A machine whose only programs are these scripts. They run in its directory, which is `HERE` in the definition. */
+/**
+ * A machine whose only programs are these scripts. They run in its directory, which is `HERE` in the
+ * definition.
+ */
 function machine(fields: string, scripts: { readonly [name: string]: string } = {}, variables = {}) {
   const directory = temporaryDirectory();
   const at = (name: string) => join(directory, name);

@@ -61,7 +61,9 @@ function stepped(manual: ManualClock): Clock {
   };
 }
 
-/** A runner whose timers wait until its command has made the file `ready`, however slowly that command starts. */
+/**
+ * A runner whose timers wait until its command has made the file `ready`, however slowly that command starts.
+ */
 function patientRunner(): { readonly runner: HookRunner; readonly ready: string } {
   const ready = join(temporaryDirectory(), 'ready');
   const runner = openRunner({
@@ -280,7 +282,8 @@ describe('a command that nothing ends', () => {
     const { heard, over, started } = listen(runner, shell(script, { timeoutMs: 5_000 }));
     const pid = await started;
     await until(() => existsSync(ready));
-    // Both in one turn of the event loop, before the process's exit can be reported, as if SIGKILL had no effect.
+    // Both in one turn of the event loop, before the process's exit can be reported, as if SIGKILL had no
+    // effect.
     manual.advance(5_000 + 2 * hookKillGraceMs - 1);
     expect(heard.map(({ type }) => type)).toEqual(['started']);
     manual.advance(1);
@@ -294,7 +297,10 @@ describe('a command that nothing ends', () => {
 });
 
 describe.runIf(isLinux)('a command that forks away', () => {
-  /** One process in a new session. It stops itself, because a process that is just starting `sleep` shows no environment. */
+  /**
+   * One process in a new session. It stops itself, because a process that is just starting `sleep` shows no
+   * environment.
+   */
   const away = (ready: string) => `setsid sh -c ': > ${ready}; kill -STOP $$'`;
 
   it('ends although the process it left holds its output open; that process lives on and is reported', async () => {

@@ -1,4 +1,6 @@
-/** The steps between an app's files and its running service, with scripts in place of `systemctl` and `sync`. */
+/**
+ * The steps between an app's files and its running service, with scripts in place of `systemctl` and `sync`.
+ */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -13,7 +15,10 @@ import type { AppValues } from '../../../src/deploy/apps/rules/index.ts';
 import type { ChangeOutcome } from '../../../src/deploy/ports.ts';
 import { temporaryDirectory } from './fixture.ts';
 
-/** The file `stale` makes systemd ask for a reload, and the file `refusal` makes the reload and `sync` fail with its text. */
+/**
+ * The file `stale` makes systemd ask for a reload, and the file `refusal` makes the reload and `sync` fail
+ * with its text.
+ */
 function machine(fields: (at: (name: string) => string) => object) {
   const directory = temporaryDirectory();
   const at = (name: string) => join(directory, name);

@@ -1,4 +1,7 @@
-/** Deltas and packed objects: what is written is read back, and no input from a peer builds more than the object. */
+/**
+ * Deltas and packed objects: what is written is read back, and no input from a peer builds more than the
+ * object.
+ */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { brotli } from '../../../src/deploy/files/brotli.ts';

@@ -1,4 +1,7 @@
-/** The helper: the contract of the port through its client, and what a caller who writes its own lines can get. */
+/**
+ * The helper: the contract of the port through its client, and what a caller who writes its own lines can
+ * get.
+ */
 import { once } from 'node:events';
 import {
   chmodSync,

@@ -193,7 +193,8 @@ describe.each([
     expect(runs()).toEqual(['two 0', 'one 0']);
   });
 
-  // g[verify signed.offered] g[verify signed.signers-change] g[verify signed.one-step] g[verify signed.signed-again]
+  // g[verify signed.offered] g[verify signed.signers-change] g[verify signed.one-step]
+  // g[verify signed.signed-again]
   it('runs an app once its signer is trusted, changes it with its values, and undoes a wrong definition', async () => {
     const { assign, followed, fails, run, row } = await start({ hasHelper });
     await assign(signed('one', { prepare: shell('echo prepare >> runs') }), { size: '1' });

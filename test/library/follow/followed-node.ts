@@ -1,4 +1,7 @@
-/** A real node with a real follow socket, and processes that speak its protocol. Time passes only when a test lets it. */
+/**
+ * A real node with a real follow socket, and processes that speak its protocol. Time passes only when a test
+ * lets it.
+ */
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -14,7 +17,10 @@ export type Process = ReturnType<typeof processAt>;
 export type FollowedNode = Awaited<ReturnType<typeof followedNode>>;
 type Change = Partial<RequestOf<'/grove/params/set'>>;
 
-/** Returns an error to refuse, and a promise to answer later. Without `values`, the question is a health check. */
+/**
+ * Returns an error to refuse, and a promise to answer later. Without `values`, the question is a health
+ * check.
+ */
 export type Judge = (
   values: Values | undefined,
   own: Process,
@@ -33,7 +39,10 @@ export function socketPath(): string {
   return join(path, 'socket');
 }
 
-/** By default a replica of `shop` that follows `mode`. To the node, `crash` is the same as a SIGTERM without a handler. */
+/**
+ * By default a replica of `shop` that follows `mode`. To the node, `crash` is the same as a SIGTERM without a
+ * handler.
+ */
 export function processAt(path: string, greeting: object = {}, judge: Judge = () => undefined) {
   const socket = connect(path);
   const say = (line: object) => socket.write(`${JSON.stringify(line)}\n`);
@@ -134,7 +143,10 @@ export async function followedNode(secrets: readonly string[] = []) {
   return world;
 }
 
-/** Enough turns of the event loop for a connection, a question to one replica, one to the others, and the way back after a refusal. */
+/**
+ * Enough turns of the event loop for a connection, a question to one replica, one to the others, and the way
+ * back after a refusal.
+ */
 const turnsToRest = 16;
 
 /** Lets the node's time pass in steps, after each of which the sockets deliver their lines. */

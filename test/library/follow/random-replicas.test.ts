@@ -1,4 +1,7 @@
-/** Trials among replicas that start, answer, refuse, hang and die at random. `FOLLOW_SEEDS` sets the number of seeds. */
+/**
+ * Trials among replicas that start, answer, refuse, hang and die at random. `FOLLOW_SEEDS` sets the number of
+ * seeds.
+ */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { isLongRun } from '../../long-run.ts';
@@ -129,7 +132,8 @@ it.each(seeds)(
         expect(objectors, context).toHaveLength(0);
         inForce[plan.name] = value;
       }
-      // The operator ends the processes that hang. After that, every replica must come to run the values in force.
+      // The operator ends the processes that hang. After that, every replica must come to run the values in
+      // force.
       workers.tried = undefined;
       // A process that is still busy with the tried value may yet hang.
       await pass(2_500);

@@ -1,6 +1,6 @@
 /**
- * The applier, tested with pure transitions: the contents of its answers, and the bounds and options that its model
- * leaves out.
+ * The applier, tested with pure transitions: the contents of its answers, and the bounds and options that its
+ * model leaves out.
  */
 import { describe, expect, it } from 'vitest';
 import { applierMachine } from '../../../machines/applier/applier-machine.ts';

@@ -1,4 +1,7 @@
-/** One dial attempt: the race over the addresses of a peer, on a manual clock. Its model proves the order of the steps. */
+/**
+ * One dial attempt: the race over the addresses of a peer, on a manual clock. Its model proves the order of
+ * the steps.
+ */
 import { describe, expect, it } from 'vitest';
 import { createActor } from 'xstate';
 import { attemptTargetsMax, dialAttemptMachine } from '../../../machines/dial/dial-attempt-machine.ts';

@@ -10,7 +10,10 @@ type Loop = ReturnType<typeof startLoop>;
 const latencyMs = 40;
 const noRows = { rows: [] };
 
-/** A grove of dial loops on one clock, whose links exist as soon as a dial connects. Node 0 is known to everybody. */
+/**
+ * A grove of dial loops on one clock, whose links exist as soon as a dial connects. Node 0 is known to
+ * everybody.
+ */
 class Grove {
   readonly clock = new ManualClock();
   readonly loops: Loop[] = [];
@@ -151,7 +154,8 @@ describe('a grove of dial loops', () => {
   });
 
   // g[verify dial.trade]
-  // The scenario `partition-halves` heals a small grove, and the tests of one dial loop prove the trading of links.
+  // The scenario `partition-halves` heals a small grove, and the tests of one dial loop prove the trading of
+  // links.
   longRun.it(
     'that was cut in two for an hour grows together again although hardly anybody lacks links',
     () => {

@@ -1,4 +1,7 @@
-/** The dial loop after failed dials and lost links: back-off, replacements, and surplus links, where its model does not prove them. */
+/**
+ * The dial loop after failed dials and lost links: back-off, replacements, and surplus links, where its model
+ * does not prove them.
+ */
 import { describe, expect, it } from 'vitest';
 import { dialDelays } from '../../../machines/dial/dial-delays.ts';
 import {

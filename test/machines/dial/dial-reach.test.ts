@@ -1,4 +1,7 @@
-/** The dial loop among members that cannot be dialled: whom it dials first, how seldom it fails, and what it tells. */
+/**
+ * The dial loop among members that cannot be dialled: whom it dials first, how seldom it fails, and what it
+ * tells.
+ */
 import { describe, expect, it } from 'vitest';
 import type { DialInput } from '../../../machines/dial/dial-context.ts';
 import { dialDelays } from '../../../machines/dial/dial-delays.ts';

@@ -1,4 +1,7 @@
-/** How the dial loop reacts to news: hints of peers, changed members, new addresses, a wake-up, a suspected removal. */
+/**
+ * How the dial loop reacts to news: hints of peers, changed members, new addresses, a wake-up, a suspected
+ * removal.
+ */
 import { describe, expect, it } from 'vitest';
 import { dialDelays } from '../../../machines/dial/dial-delays.ts';
 import {

@@ -1,4 +1,6 @@
-/** A closing link, event by event; and a running peer actor with clock, wire, links actor, tree and applier. */
+/**
+ * A closing link, event by event; and a running peer actor with clock, wire, links actor, tree and applier.
+ */
 import { describe, expect, it } from 'vitest';
 import { type AnyEventObject, createActor, fromCallback, setup } from 'xstate';
 import { applierName, treeName } from '../../../machines/actor-of-node.ts';

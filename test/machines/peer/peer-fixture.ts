@@ -1,4 +1,6 @@
-/** One link between two members of a grove, the events that happen on it, and how a table of them is checked. */
+/**
+ * One link between two members of a grove, the events that happen on it, and how a table of them is checked.
+ */
 import { describe, expect, it } from 'vitest';
 import type { EventFrom, SnapshotFrom } from 'xstate';
 import type { PeerInput } from '../../../machines/peer/peer-context.ts';
@@ -115,7 +117,10 @@ export function sends(event: object): Row {
   return { to: 'wire', event };
 }
 
-/** What the links actor, the tree or the applier hears. Without a running system, XState addresses all three as the parent. */
+/**
+ * What the links actor, the tree or the applier hears. Without a running system, XState addresses all three
+ * as the parent.
+ */
 export function tells(event: object): Row {
   return { to: 'parent', event };
 }

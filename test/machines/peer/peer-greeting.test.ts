@@ -1,4 +1,7 @@
-/** The fields and words of what a link says before the first hello of its peer. When it says what is proved by its model. */
+/**
+ * The fields and words of what a link says before the first hello of its peer. When it says what is proved by
+ * its model.
+ */
 import { expect, it } from 'vitest';
 import { peerMachine } from '../../../machines/peer/peer-machine.ts';
 import { closeCodes } from '../../../src/node/protocol/index.ts';

@@ -1,4 +1,7 @@
-/** The fields and words of what a link says after the first hello of its peer. When it says what is proved by its model. */
+/**
+ * The fields and words of what a link says after the first hello of its peer. When it says what is proved by
+ * its model.
+ */
 import { peerMachine } from '../../../machines/peer/peer-machine.ts';
 import { closeCodes } from '../../../src/node/protocol/index.ts';
 import { begin, walk } from '../transition-rows.ts';

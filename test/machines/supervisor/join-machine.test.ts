@@ -23,7 +23,9 @@ function dialFailed(
   return dialled({ outcome: 'failed', attempts: [{ address: at, kind, code, detail: `${kind} there` }] });
 }
 
-/** The answer of a join whose first address fails in the given way and whose second address does not answer. */
+/**
+ * The answer of a join whose first address fails in the given way and whose second address does not answer.
+ */
 function failsAt(end: 'dial' | 'close' | 'verdict', what: object) {
   const events = {
     dial: [dialFailed(address, what)],

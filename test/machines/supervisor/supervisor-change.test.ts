@@ -1,4 +1,6 @@
-/** One grove in place of another: the operator gets one answer, and the node ends in one of the two groves. */
+/**
+ * One grove in place of another: the operator gets one answer, and the node ends in one of the two groves.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Found, JoinRequest } from '../../../machines/events.ts';
 import { operator } from '../grove-fixtures.ts';

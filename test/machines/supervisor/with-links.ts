@@ -1,7 +1,7 @@
 /**
- * The supervisor and its links actor as one pure machine. The rules of links and of a node's life hold for the two together, so
- * tests give them an event and see what leaves them. Their own messages are delivered as XState does: at once, unless the
- * receiver is in the middle of a step.
+ * The supervisor and its links actor as one pure machine. The rules of links and of a node's life hold for
+ * the two together, so tests give them an event and see what leaves them. Their own messages are delivered as
+ * XState does: at once, unless the receiver is in the middle of a step.
  */
 import {
   type AnyActorScope,

@@ -1,4 +1,6 @@
-/** Payloads that a member with version 42 of the example grove may receive, with the right verdict for each. */
+/**
+ * Payloads that a member with version 42 of the example grove may receive, with the right verdict for each.
+ */
 import type { CandidateVerified } from '../../../machines/applier/applier-actors.ts';
 import type { Membership } from '../../../machines/events.ts';
 import type { Json, VersionMessage } from '../../../src/node/protocol/types.ts';

@@ -1,6 +1,7 @@
 /**
- * What the applier may do, from the rules `membership.*`, `message.stale`, `message.fork` and `gossip.relay-before-store`:
- * one candidate at a time; verified, then sent on, then stored, then said; and every candidate answered once.
+ * What the applier may do, from the rules `membership.*`, `message.stale`, `message.fork` and
+ * `gossip.relay-before-store`: one candidate at a time; verified, then sent on, then stored, then said; and
+ * every candidate answered once.
  */
 import type { EventFrom } from 'xstate';
 import type { Membership } from '../../../machines/events.ts';
@@ -162,8 +163,8 @@ function happens(expected: Expectation, { event, rows }: Happening<ApplierEvent>
 }
 
 /**
- * Parked payloads are judged again, starting with the payload that the operator accepted. The operator gets an error if that
- * payload is not parked.
+ * Parked payloads are judged again, starting with the payload that the operator accepted. The operator gets
+ * an error if that payload is not parked.
  */
 function read(expected: Expectation, found: readonly string[]): Expectation {
   const { held, queue, wish } = expected.memory;
@@ -181,7 +182,8 @@ function read(expected: Expectation, found: readonly string[]): Expectation {
 }
 
 /**
- * The leader stored its own payload. Candidates judged against the previous one and not stored yet are judged again.
+ * The leader stored its own payload. Candidates judged against the previous one and not stored yet are judged
+ * again.
  */
 function publishes(expected: Expectation, version: VersionId): Expectation {
   const { current, held } = expected.memory;
@@ -222,7 +224,8 @@ function goOn(expected: Expectation): Expectation {
   const followsNobody = memory.held === null && !memory.joins;
   if (foreign === 'leader_mismatch' || followsNobody) return goOn(refuses(taken, 'leader_mismatch'));
   if (seq < held) return goOn(answers(taken, 'stale'));
-  // A payload with the stored signature is a duplicate. A payload with a new signature has to be verified first.
+  // A payload with the stored signature is a duplicate. A payload with a new signature has to be verified
+  // first.
   if (seq === held && nameOfHash(memory.held?.hash ?? '') === name) return goOn(answers(taken, 'duplicate'));
   return { ...taken, starts: [...taken.starts, `verify ${name}`] };
 }
@@ -287,7 +290,8 @@ function stored(expected: Expectation, version: VersionId): Expectation {
 }
 
 /**
- * Fork evidence that cannot be stored has no consequence. A payload that cannot be parked does not count as parked.
+ * Fork evidence that cannot be stored has no consequence. A payload that cannot be parked does not count as
+ * parked.
  */
 function keeps(expected: Expectation, done: boolean): Expectation {
   const { current, held, parked, refused, now } = expected.memory;
@@ -363,8 +367,8 @@ function refuses(expected: Expectation, reason: string): Expectation {
 }
 
 /**
- * Reports the candidate's outcome to its link or to the operator who asked. Nobody waits for the outcome of a parked
- * one.
+ * Reports the candidate's outcome to its link or to the operator who asked. Nobody waits for the outcome of a
+ * parked one.
  */
 function answers(expected: Expectation, outcome: string, reason: string | null = null): Expectation {
   const { current } = expected.memory;

@@ -1,6 +1,7 @@
 /**
- * What the chart of an app may do, from the rules `change.*` and `report.health`: only these events change its phase; the checks pause
- * during an operation and a hold; only a probation and a trial turn their result into a verdict; a failed health actor is replaced.
+ * What the chart of an app may do, from the rules `change.*` and `report.health`: only these events change
+ * its phase; the checks pause during an operation and a hold; only a probation and a trial turn their result
+ * into a verdict; a failed health actor is replaced.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { HealthPace } from '../../../src/deploy/apps/machine/app-events.ts';

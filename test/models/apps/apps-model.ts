@@ -1,4 +1,6 @@
-/** The apps actor with up to two apps, a new app and an unknown one, and all events of its registry and apps. */
+/**
+ * The apps actor with up to two apps, a new app and an unknown one, and all events of its registry and apps.
+ */
 import { enqueueActions, fromCallback } from 'xstate';
 import type { AppAskKind, AppSeed, WaitingParam } from '../../../src/deploy/apps/machine/app-events.ts';
 import { appActorId, appsMachine } from '../../../src/deploy/apps/machine/apps-machine.ts';
@@ -34,7 +36,8 @@ function seedOf(app: string): AppSeed {
 
 function alphabet(moment: Moment<AppsMachine, AppsMemory>): readonly Possible<AppsMachine>[] {
   const { memory, reach } = moment;
-  // Requests take the same way during offers, so the graph explores offers without them, and walks mix the two.
+  // Requests take the same way during offers, so the graph explores offers without them, and walks mix the
+  // two.
   if (reach !== 'walk' && memory.offers !== 'none') return aboutOffers(memory);
   const mayOffer = reach === 'walk' || memory.apps.length + memory.broken.length + memory.asked.length === 0;
   const askedMax = reach === 'walk' ? 6 : 2;

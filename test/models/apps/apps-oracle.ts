@@ -1,7 +1,7 @@
 /**
- * What the apps actor may do, from the rules `actuation.*` and `apps.*`: one machine for each app and no other, each request
- * to where it belongs and answered once, changes to those whose mappings wait, and a machine that fails is its own app's
- * affair.
+ * What the apps actor may do, from the rules `actuation.*` and `apps.*`: one machine for each app and no
+ * other, each request to where it belongs and answered once, changes to those whose mappings wait, and a
+ * machine that fails is its own app's affair.
  */
 import type {
   AppGone,

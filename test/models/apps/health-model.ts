@@ -1,4 +1,7 @@
-/** The health actor, whose app may change the pace at any moment, and whose checker may give any answer that is due. */
+/**
+ * The health actor, whose app may change the pace at any moment, and whose checker may give any answer that
+ * is due.
+ */
 import { healthMachine } from '../../../src/deploy/apps/machine/health-machine.ts';
 import { redefined, state } from '../mistakes.ts';
 import type { Model } from '../model.ts';

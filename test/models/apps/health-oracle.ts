@@ -1,6 +1,7 @@
 /**
- * The oracle of the health actor, from the rules `report.health` and `retry.unhealthy`: one check runs at a time, of the kind that
- * the pace allows; checking never stops by mistake; and the app's actor receives the results that it acts on.
+ * The oracle of the health actor, from the rules `report.health` and `retry.unhealthy`: one check runs at a
+ * time, of the kind that the pace allows; checking never stops by mistake; and the app's actor receives the
+ * results that it acts on.
  */
 import type {
   CheckerToHealth,

@@ -1,4 +1,7 @@
-/** The worker of one app in each possible state at start, with everything that operators, the grove and its commands can do. */
+/**
+ * The worker of one app in each possible state at start, with everything that operators, the grove and its
+ * commands can do.
+ */
 import { assign, type EventFrom, enqueueActions } from 'xstate';
 import { actorOfNode } from '../../../machines/actor-of-node.ts';
 import type {
@@ -31,7 +34,10 @@ function possible(label: string, event: AppEvent): Possible<WorkerMachine> {
   return { label, event };
 }
 
-/** Requests of operators and changes of the grove together make too many states for the graph: only random walks mix them. */
+/**
+ * Requests of operators and changes of the grove together make too many states for the graph: only random
+ * walks mix them.
+ */
 const aside: { readonly [side: string]: RegExp } = {
   'in a grove': /^asks to (install|remove)$/,
   'by operators': /^(motto at 2|greeting)/,

@@ -1,4 +1,7 @@
-/** Dial attempts with no address, one, three, and more than the limit, with every answer that an address may give. */
+/**
+ * Dial attempts with no address, one, three, and more than the limit, with every answer that an address may
+ * give.
+ */
 import { enqueueActions } from 'xstate';
 import { dialAttemptMachine } from '../../../machines/index.ts';
 import { redefined, state } from '../mistakes.ts';

@@ -1,6 +1,6 @@
 /**
- * The rules `dial.race` and `dial.cancel` as an oracle: an attempt dials each address once and in order, starts the
- * next after a delay or a failure, and cancels the rest when one connects.
+ * The rules `dial.race` and `dial.cancel` as an oracle: an attempt dials each address once and in order,
+ * starts the next after a delay or a failure, and cancels the rest when one connects.
  */
 
 import type { DialAttemptEvent, DialAttemptInput } from '../../../machines/dial/dial-attempt-machine.ts';

@@ -1,4 +1,7 @@
-/** A dial loop in a small grove, in one of seven and in a larger one, with all that happens to dials and links. */
+/**
+ * A dial loop in a small grove, in one of seven and in a larger one, with all that happens to dials and
+ * links.
+ */
 import { enqueueActions } from 'xstate';
 import type { DialAttemptOutput } from '../../../machines/dial/dial-attempt-machine.ts';
 import type { DialInput } from '../../../machines/dial/dial-context.ts';

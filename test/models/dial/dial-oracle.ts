@@ -1,6 +1,7 @@
 /**
- * The rules `dial.*` as an oracle: which peers the dial loop has to dial, which are in back-off and for how long,
- * and which links it gives up. Where the machine draws at random, the oracle accepts every choice of the right size.
+ * The rules `dial.*` as an oracle: which peers the dial loop has to dial, which are in back-off and for how
+ * long, and which links it gives up. Where the machine draws at random, the oracle accepts every choice of
+ * the right size.
  */
 import type { EventFrom } from 'xstate';
 import type { AddressFailure, LinkDown, MembersChanged } from '../../../machines/dial/dial-events.ts';
@@ -19,7 +20,10 @@ export interface PeerState {
   /** Links that ended before they lasted until a round. */
   readonly unsteady: number;
   readonly links: number;
-  /** The kinds of addresses known for a peer: configured by an operator, hinted by a peer, and proven by a link. */
+  /**
+   * The kinds of addresses known for a peer: configured by an operator, hinted by a peer, and proven by a
+   * link.
+   */
   readonly configured: boolean;
   readonly hinted: boolean;
   readonly proven: boolean;

@@ -1,4 +1,7 @@
-/** Random histories of whole nodes on a virtual clock, with the default grace time. Each message is held against `told-model.ts`. */
+/**
+ * Random histories of whole nodes on a virtual clock, with the default grace time. Each message is held
+ * against `told-model.ts`.
+ */
 import { expect, it, onTestFinished } from 'vitest';
 import { supervise } from '../../../actors/index.ts';
 import { servedNodeOf } from '../../../src/daemon/control/node-control.ts';
@@ -15,7 +18,10 @@ const retryMsMax = 330_000;
 const [office, hub] = [1, 2];
 const sites = [3, 4, 5, 6];
 const members = [hub, ...sites];
-/** A site's line or power, an app that follows the releases, two apps with a health check, and a problem of the machine. */
+/**
+ * A site's line or power, an app that follows the releases, two apps with a health check, and a problem of
+ * the machine.
+ */
 const things = ['away', 'shop', 'till', 'printer', 'helper'] as const;
 type Thing = (typeof things)[number];
 

@@ -1,4 +1,6 @@
-/** The notifier, whose looks may or may not have news, and whose receiver may accept, refuse or stay silent. */
+/**
+ * The notifier, whose looks may or may not have news, and whose receiver may accept, refuse or stay silent.
+ */
 import { notifierMachine } from '../../../src/monitoring/notifier/notifier-machine.ts';
 import { redefined, state } from '../mistakes.ts';
 import type { Model, Possible } from '../model.ts';

@@ -1,6 +1,6 @@
 /**
- * The oracle of the notifier, from the rules `notify.pace` and `notify.retry`: the looks never stop; a post begins only for the news of
- * a look, and one at a time; and after a failure it waits for a pause that grows.
+ * The oracle of the notifier, from the rules `notify.pace` and `notify.retry`: the looks never stop; a post
+ * begins only for the news of a look, and one at a time; and after a failure it waits for a pause that grows.
  */
 import type { NotifierEvent } from '../../../src/monitoring/notifier/notifier-machine.ts';
 import { demand, type Happening } from '../model.ts';

@@ -1,9 +1,10 @@
 /**
- * A model of the alarms and all-clears that one finding must cause. It follows the specification, and uses no code of the notifier.
+ * A model of the alarms and all-clears that one finding must cause. It follows the specification, and uses no
+ * code of the notifier.
  *
- * The leader learns of a change with some delay, so the model does not know the notifier's clock exactly. It keeps the highest and
- * the lowest time that this clock can show. A message before the highest has reached the grace time is false, and silence after the
- * lowest has passed two grace times is a missed message.
+ * The leader learns of a change with some delay, so the model does not know the notifier's clock exactly. It
+ * keeps the highest and the lowest time that this clock can show. A message before the highest has reached
+ * the grace time is false, and silence after the lowest has passed two grace times is a missed message.
  */
 
 /** `unknown`: the leader cannot know, and its clock stands still. */

@@ -1,6 +1,6 @@
 /**
- * What one link says and passes on, from the rules `gossip.*` and `message.*`: for each event exactly what goes to the
- * wire, and what the supervisor, the tree and the applier hear.
+ * What one link says and passes on, from the rules `gossip.*` and `message.*`: for each event exactly what
+ * goes to the wire, and what the supervisor, the tree and the applier hear.
  */
 
 import type { EventFrom } from 'xstate';

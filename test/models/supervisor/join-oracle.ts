@@ -1,6 +1,7 @@
 /**
- * The rules `membership.join-targets`, `join-silent`, `join-dialled` and `join-early` as an oracle: a join dials the addresses that have
- * not failed, keeps one link at a time, drops a useless link, and asks members again that may not know the invitation.
+ * The rules `membership.join-targets`, `join-silent`, `join-dialled` and `join-early` as an oracle: a join
+ * dials the addresses that have not failed, keeps one link at a time, drops a useless link, and asks members
+ * again that may not know the invitation.
  */
 import type { JoinEvent, JoinInput } from '../../../machines/supervisor/join-machine.ts';
 import { demand, type Happening, to } from '../model.ts';

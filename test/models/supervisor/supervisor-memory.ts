@@ -1,4 +1,7 @@
-/** What the supervisor's oracle remembers between two events, and the types that the files of this model share. */
+/**
+ * What the supervisor's oracle remembers between two events, and the types that the files of this model
+ * share.
+ */
 import type { EventFrom } from 'xstate';
 import type { Membership } from '../../../machines/events.ts';
 import type { Pair } from '../../machines/supervisor/with-links.ts';

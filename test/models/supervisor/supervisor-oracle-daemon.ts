@@ -1,4 +1,7 @@
-/** The rules `daemon.actors` and `daemon.actors-fail` as an oracle, for one actor of the daemon that is called `extra`. */
+/**
+ * The rules `daemon.actors` and `daemon.actors-fail` as an oracle, for one actor of the daemon that is called
+ * `extra`.
+ */
 import { demand } from '../model.ts';
 import type { DaemonActor, Step, SupervisorMemory } from './supervisor-memory.ts';
 

@@ -1,6 +1,6 @@
 /**
- * The links of a supervisor, from the rules `gossip.duplicate-links` and `gossip.clone`: which of two links to one peer
- * stays, and whose key two processes use.
+ * The links of a supervisor, from the rules `gossip.duplicate-links` and `gossip.clone`: which of two links
+ * to one peer stays, and whose key two processes use.
  */
 
 import type { PeerCloned, PeerGreeted } from '../../../machines/peer/peer-events.ts';
@@ -59,8 +59,8 @@ function stays(link: Link | undefined): boolean {
 }
 
 /**
- * A peer proved our key, or an earlier boot number came back. The oracle never forgets a clone, which only makes it
- * accept more.
+ * A peer proved our key, or an earlier boot number came back. The oracle never forgets a clone, which only
+ * makes it accept more.
  */
 export function clonesAfter(
   { clones, life }: SupervisorMemory,
@@ -74,7 +74,9 @@ export function clonesAfter(
   return isCloned ? [...new Set([...clones, fingerprint])].toSorted() : clones;
 }
 
-/** After a hello, one greeted link to this peer stays and the others retire. The tree is told which one stays. */
+/**
+ * After a hello, one greeted link to this peer stays and the others retire. The tree is told which one stays.
+ */
 export function judgeDuplicates(
   memory: SupervisorMemory,
   { fingerprint }: PeerGreeted,
@@ -108,8 +110,8 @@ export function judgeDuplicates(
 }
 
 /**
- * What leads to another process of the peer than the newest, or the first, is dead. Of two directions both sides keep
- * the one whose client has the smaller fingerprint, and of one direction the newest.
+ * What leads to another process of the peer than the newest, or the first, is dead. Of two directions both
+ * sides keep the one whose client has the smaller fingerprint, and of one direction the newest.
  */
 function keptOf(links: Links, ids: readonly string[], process: number): string | null {
   const byAge = ids.toSorted((left, right) => (links[right]?.elders.includes(left) ? -1 : 1));

@@ -1,4 +1,7 @@
-/** What the supervisor tells links, tree, endpoint and publisher: `gossip.revocation`, `membership.trust`, `leader.recovery`. */
+/**
+ * What the supervisor tells links, tree, endpoint and publisher: `gossip.revocation`, `membership.trust`,
+ * `leader.recovery`.
+ */
 
 import type { Membership } from '../../../machines/events.ts';
 import type { Row } from '../../machines/transition-rows.ts';
@@ -46,7 +49,10 @@ export function judgeMessages(before: SupervisorMemory, next: SupervisorMemory, 
 
 type Said = { readonly type: string; readonly linkId?: string };
 
-/** Removed members are told first, then the trust gate closes, then the remaining peers learn of the new payload. */
+/**
+ * Removed members are told first, then the trust gate closes, then the remaining peers learn of the new
+ * payload.
+ */
 function judgeRevocation(
   before: SupervisorMemory,
   next: SupervisorMemory,

@@ -1,6 +1,7 @@
 /**
- * What the supervisor may do, from the rules `membership.*`, `gossip.trust`, `gossip.revocation` and `leader.*`: how the
- * node's life goes on, that each request is answered once, that trust, links and actors follow the payload in force.
+ * What the supervisor may do, from the rules `membership.*`, `gossip.trust`, `gossip.revocation` and
+ * `leader.*`: how the node's life goes on, that each request is answered once, that trust, links and actors
+ * follow the payload in force.
  */
 
 import type { Membership, TrustSet } from '../../../machines/events.ts';
@@ -251,7 +252,10 @@ function isTaken({ life }: SupervisorMemory, { type }: SupervisorEvent): boolean
   return ['joining', ...linkedLives].includes(life);
 }
 
-/** Who ends a link with `revoked` and speaks of a number that is news to us; without one only the leader counts. */
+/**
+ * Who ends a link with `revoked` and speaks of a number that is news to us; without one only the leader
+ * counts.
+ */
 function reportersAfter(memory: SupervisorMemory, event: PeerClosed): readonly string[] {
   const { life, membership, reporters } = memory;
   if (!linkedLives.includes(life) || memory.revoked || event.by !== 'peer' || event.code !== 4)
@@ -394,8 +398,8 @@ function judgeAlways(
     leading: ['publish'],
   };
   const allowed = kinds[life] ?? [];
-  // A wish for a number ends with what the applier makes of it, and one about an app with its actor's word, wherever
-  // that finds the node.
+  // A wish for a number ends with what the applier makes of it, and one about an app with its actor's word,
+  // wherever that finds the node.
   const bound = open.filter((id) => !/^(jump|app)/.test(id));
   demand(
     bound.every((id) => allowed.some((kind) => id.startsWith(kind))),

@@ -1,4 +1,7 @@
-/** The rules `daemon.join` and `library.warnings` as an oracle: the order of a try, the pause after a failed one, and each warning. */
+/**
+ * The rules `daemon.join` and `library.warnings` as an oracle: the order of a try, the pause after a failed
+ * one, and each warning.
+ */
 import type { TokenJoinEvent, TryFailed } from '../../../machines/token-join/token-join-machine.ts';
 import type { Row } from '../../machines/transition-rows.ts';
 import { demand, type Happening } from '../model.ts';

@@ -1,4 +1,7 @@
-/** What the leader may do with a trial, from the rules `trial.*`: which step it wants published, and what it tells operators. */
+/**
+ * What the leader may do with a trial, from the rules `trial.*`: which step it wants published, and what it
+ * tells operators.
+ */
 import type { ChildHappened } from '../../../machines/child-events.ts';
 import type { MembershipTrial, Publish } from '../../../machines/events.ts';
 import type { ToTrial, TrialChanged, TrialInput } from '../../../src/deploy/trials/machine/trial-events.ts';
@@ -10,7 +13,10 @@ type Seen = Omit<Happening<unknown>, 'event' | 'planned'>;
 
 /** The oracle's record of the trial since its beginning or last resumption. */
 interface Facts {
-  /** The machine has not watched the trial until now, and its notes have not said yet whether the trial is paused. */
+  /**
+   * The machine has not watched the trial until now, and its notes have not said yet whether the trial is
+   * paused.
+   */
   readonly isRecalling: boolean;
   readonly isBaked: boolean;
   /** The question was published after the bake time. */

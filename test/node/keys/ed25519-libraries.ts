@@ -1,4 +1,7 @@
-/** The libraries that a node may sign with. Nodes of one grove use different ones, so tests hold both to the same results. */
+/**
+ * The libraries that a node may sign with. Nodes of one grove use different ones, so tests hold both to the
+ * same results.
+ */
 import { loadLibsodium } from '../../../src/node/keys/index.ts';
 import { openssl } from '../../../src/node/keys/openssl.ts';
 

@@ -1,6 +1,6 @@
 /**
- * The daemon's signer against the plain implementation of the protocol, on valid, damaged and malicious keys and
- * signatures.
+ * The daemon's signer against the plain implementation of the protocol, on valid, damaged and malicious keys
+ * and signatures.
  */
 import { sign } from 'node:crypto';
 import * as fc from 'fast-check';

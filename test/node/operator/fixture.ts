@@ -1,6 +1,7 @@
 /**
- * A real node with its operator interface over QUIC on loopback. Its database, its network of members and its clock are in memory:
- * time passes while a request waits for the actors, and when a test calls `grove.advance`.
+ * A real node with its operator interface over QUIC on loopback. Its database, its network of members and its
+ * clock are in memory: time passes while a request waits for the actors, and when a test calls
+ * `grove.advance`.
  */
 
 import { rmSync, writeFileSync } from 'node:fs';
@@ -59,7 +60,10 @@ export interface OperatorNode {
   emit(type: string, data: { readonly [key: string]: Json }, actor?: RequestActor): string;
   /** Starts another node, which joins the grove that this one leads. */
   addMember(label: string): Promise<TestNode>;
-  /** Starts another node, which founds a grove and invites this one. Its label is `node-` and its number, from 2 on. */
+  /**
+   * Starts another node, which founds a grove and invites this one. Its label is `node-` and its number, from
+   * 2 on.
+   */
   addLeader(): Promise<TestNode>;
   /** Connects with the node's own local key, or another. */
   connect(identity?: Identity): Promise<ClosableOperatorClient>;
@@ -234,7 +238,10 @@ export function describePeers(
   vi.spyOn(served, 'peers').mockReturnValue({ ok: true, value });
 }
 
-/** Sends raw bytes on a new stream and resolves with the answer. With `end` false the request stays unfinished. */
+/**
+ * Sends raw bytes on a new stream and resolves with the answer. With `end` false the request stays
+ * unfinished.
+ */
 export function sendRaw(
   connection: Connection,
   bytes: Uint8Array,

@@ -1,4 +1,7 @@
-/** Changes of the keys file count at once, also while other files of the data directory are written all the time. */
+/**
+ * Changes of the keys file count at once, also while other files of the data directory are written all the
+ * time.
+ */
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +14,10 @@ const fingerprint = 'a'.repeat(64);
 const line = `${fingerprint} ana\n`;
 const write = (path: string, text: string) => writeFileSync(path, text, { mode: 0o600 });
 
-/** Resolves when the directory is no longer watched. `meanwhile` runs before the node has heard of the other files. */
+/**
+ * Resolves when the directory is no longer watched. `meanwhile` runs before the node has heard of the other
+ * files.
+ */
 async function openBusy(text: string | null, meanwhile: (path: string) => void = () => {}) {
   const dataDirectory = mkdtempSync(join(tmpdir(), 'grove-keys-'));
   const path = join(dataDirectory, keysFileName);

@@ -1,6 +1,6 @@
 /**
- * One property for the parsers of our own: a valid input that was damaged gives a value or a typed refusal, and never a throw or a
- * hang. A new parser gets a row in `parsers`.
+ * One property for the parsers of our own: a valid input that was damaged gives a value or a typed refusal,
+ * and never a throw or a hang. A new parser gets a row in `parsers`.
  */
 import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
@@ -208,7 +208,10 @@ describe('a field of another type, such as an object that cannot be converted,',
   });
 });
 
-/** Up to three edits: bytes are replaced, inserted or deleted, the end is cut off, or a piece is repeated a thousand times. */
+/**
+ * Up to three edits: bytes are replaced, inserted or deleted, the end is cut off, or a piece is repeated a
+ * thousand times.
+ */
 function damaged(valid: Buffer): fc.Arbitrary<Buffer> {
   // An archive is mostly padding, where damage shows little.
   const inContent = fc.constantFrom(...[...valid.keys()].filter((index) => valid[index] !== 0));

@@ -15,7 +15,8 @@ describe('a node killed while it commits', () => {
   });
   afterAll(() => program.remove());
 
-  // g[verify store.durable] g[verify store.flush-later] g[verify store.relaxed] g[verify store.one-transaction]
+  // g[verify store.durable] g[verify store.flush-later] g[verify store.relaxed]
+  // g[verify store.one-transaction]
   it.each(['leader', 'follower'])(
     'has lost nothing it acknowledged as a %s, and nothing is half done',
     async (role) => {

@@ -1,4 +1,7 @@
-/** When the store of a running node writes its recovery file and reads its pages, on a clock that the test moves. */
+/**
+ * When the store of a running node writes its recovery file and reads its pages, on a clock that the test
+ * moves.
+ */
 import { existsSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';

@@ -1,4 +1,7 @@
-/** What a node does about a stored grove that the disk damaged: real signatures, and bits changed in a real database. */
+/**
+ * What a node does about a stored grove that the disk damaged: real signatures, and bits changed in a real
+ * database.
+ */
 import { truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';

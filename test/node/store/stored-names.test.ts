@@ -1,4 +1,7 @@
-/** Fields that the code and the disk name differently. Another release must find them under the names on the disk. */
+/**
+ * Fields that the code and the disk name differently. Another release must find them under the names on the
+ * disk.
+ */
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import { expect, it, onTestFinished } from 'vitest';

@@ -15,7 +15,10 @@ import {
 
 export const alpn = 'test/1';
 
-/** An `afterEach` in this module would serve only the first test file of a worker, because a worker loads the module once. */
+/**
+ * An `afterEach` in this module would serve only the first test file of a worker, because a worker loads the
+ * module once.
+ */
 export function afterThisTest(cleanup: () => unknown): void {
   onTestFinished(async () => void (await cleanup()));
 }
@@ -77,7 +80,9 @@ export class Inbox<Value> {
   }
 }
 
-/** Registers a protocol that trusts everybody unless told otherwise, and collects the connections it accepts. */
+/**
+ * Registers a protocol that trusts everybody unless told otherwise, and collects the connections it accepts.
+ */
 export function serve(
   endpoint: Endpoint,
   overrides: Partial<ProtocolRegistration> = {},

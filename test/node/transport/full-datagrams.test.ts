@@ -1,4 +1,7 @@
-/** How much of long data QUIC is given. On loopback acknowledgements come in batches and hide this, so the window is scripted. */
+/**
+ * How much of long data QUIC is given. On loopback acknowledgements come in batches and hide this, so the
+ * window is scripted.
+ */
 import { expect, it } from 'vitest';
 import { transportLimits } from '../../../src/node/transport/index.ts';
 import { QuicWire, type QuicWireOptions } from '../../../src/node/transport/quic/quic-wire.ts';

@@ -16,7 +16,10 @@ import {
 } from './fixture.ts';
 import { startRelayOfCarrier } from './relay.ts';
 
-/** The QUIC library reads the real clock. A connection with these limits outlives a process that stands still for a second. */
+/**
+ * The QUIC library reads the real clock. A connection with these limits outlives a process that stands still
+ * for a second.
+ */
 const limits = { idleTimeoutMs: 1_500, keepAliveMs: 500 };
 
 async function relayedPair(serverLimits = limits, clientLimits = limits) {
@@ -54,8 +57,9 @@ onBothCarriers('a quiet connection', () => {
   it('one side sends a keep-alive packet once an interval, and the other side only answers', async () => {
     const { relay } = await relayedPair();
     for (let count = relay.passed.waitingValues.length; count > 0; count -= 1) await relay.passed.next();
-    // The dialler sends and the server answers, in turn. Packets of the handshake come before, and a busy machine
-    // may repeat a packet. If both sides sent keep-alives, they would not alternate three times in a row.
+    // The dialler sends and the server answers, in turn. Packets of the handshake come before, and a busy
+    // machine may repeat a packet. If both sides sent keep-alives, they would not alternate three times in a
+    // row.
     const inTurn = ['to-server', 'to-client', 'to-server', 'to-client', 'to-server', 'to-client'];
     const directions: string[] = [];
     while (directions.length < 60 && directions.slice(-6).join() !== inTurn.join())
@@ -70,8 +74,8 @@ onBothCarriers('a quiet connection', () => {
     const { connections } = serve(server);
     const outbound = await dial(client, server);
     const inbound = await connections.next();
-    // The server sends its answer again when no acknowledgement comes within some 60 ms. A busy client may need longer, so one
-    // prompt acknowledgement among 20 exchanges is enough.
+    // The server sends its answer again when no acknowledgement comes within some 60 ms. A busy client may
+    // need longer, so one prompt acknowledgement among 20 exchanges is enough.
     const wakeUps: number[] = [];
     for (let count = 0; count < 20 && !wakeUps.includes(0); count += 1) {
       expect(await echoWorks(outbound, inbound)).toBe(true);

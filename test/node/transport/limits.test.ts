@@ -96,7 +96,8 @@ describe('handshakes in progress', () => {
     const server = await startEndpoint({ limits });
     serve(server, { alpn: 'flooded/1' });
     const { connections } = serve(server, { alpn: 'operator/1' });
-    // These clients answer the retry packet and then never finish the handshake, so only the limits stop them.
+    // These clients answer the retry packet and then never finish the handshake, so only the limits stop
+    // them.
     for (let count = 0; count < 8; count += 1) {
       const peer = await rawDial(firstAddress(server), rawConfig({ credentials, alpn: 'flooded/1' }), {
         deaf: 'but for retries',

@@ -1,11 +1,17 @@
-/** Which histories of sent and lost datagrams count as a path that drops long ones. On a real line each takes minutes. */
+/**
+ * Which histories of sent and lost datagrams count as a path that drops long ones. On a real line each takes
+ * minutes.
+ */
 import { expect, it } from 'vitest';
 import { transportLimits } from '../../../src/node/transport/limits.ts';
 import { LongDatagrams } from '../../../src/node/transport/quic/long-datagrams.ts';
 
 const full = transportLimits.datagramBytesMax;
 
-/** One second of a connection: it sends datagrams of these lengths, and the peer's answer shows so many lost bytes. */
+/**
+ * One second of a connection: it sends datagrams of these lengths, and the peer's answer shows so many lost
+ * bytes.
+ */
 interface Round {
   readonly sends: readonly number[];
   readonly loses: number;
@@ -68,7 +74,10 @@ it('keeps a slow line that reports the losses of an overflowing queue one by one
   expect(givesUp([burst, ...recovery, ...times(50, { sends: times(3, full), loses: full })])).toBe(false);
 });
 
-/** A tally whose peer never answers. `timeOut` sends so many bytes after a time-out, and says whether a probe was due. */
+/**
+ * A tally whose peer never answers. `timeOut` sends so many bytes after a time-out, and says whether a probe
+ * was due.
+ */
 function unanswered() {
   const long = new LongDatagrams(
     transportLimits.idleTimeoutMs / 3,

@@ -9,7 +9,10 @@ import { alpn, dial, firstAddress, serve, startEndpoint } from './fixture.ts';
 
 const portOf = (endpoint: Endpoint) => parseAddress(firstAddress(endpoint))?.port;
 
-/** Dials `name` from `from`, where the name stands for these addresses; an error is what the look-up fails with. */
+/**
+ * Dials `name` from `from`, where the name stands for these addresses; an error is what the look-up fails
+ * with.
+ */
 function dialWith(from: Endpoint, to: Endpoint, found: readonly string[] | NodeJS.ErrnoException) {
   const lookUp = async () => {
     if (found instanceof Error) throw found;

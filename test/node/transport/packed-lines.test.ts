@@ -1,4 +1,7 @@
-/** Packed lines without a network: what is packed is read back, and anything else is refused within bounds and without a throw. */
+/**
+ * Packed lines without a network: what is packed is read back, and anything else is refused within bounds and
+ * without a throw.
+ */
 import { deflateRawSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';

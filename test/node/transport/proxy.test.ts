@@ -19,7 +19,10 @@ import {
   text,
 } from './fixture.ts';
 
-/** The proxy finds every host on this machine. `refusal`: its answer in place of a tunnel; null for none at all. */
+/**
+ * The proxy finds every host on this machine. `refusal`: its answer in place of a tunnel; null for none at
+ * all.
+ */
 async function startProxy(refusal?: string | null) {
   const asked: string[] = [];
   const credentials: (string | undefined)[] = [];

@@ -1,4 +1,7 @@
-/** A relay between a client and a server for tests: it counts packets, drops them, or changes its port like a NAT. */
+/**
+ * A relay between a client and a server for tests: it counts packets, drops them, or changes its port like a
+ * NAT.
+ */
 import { createSocket, type Socket } from 'node:dgram';
 import { connect, createServer, type Socket as TcpSocket } from 'node:net';
 import { afterThisTest, currentCarrier, Inbox } from './fixture.ts';

@@ -1,4 +1,6 @@
-/** The checker is given a small history for each kind of breach, and for each exception that the page states. */
+/**
+ * The checker is given a small history for each kind of breach, and for each exception that the page states.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { importsOf } from '../../tidy/imports.ts';

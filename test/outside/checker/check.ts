@@ -1,6 +1,7 @@
 /**
- * Judges a history by docs/guarantees.md. An exception that the page states is counted, and any other anomaly is a breach.
- * The checker is written from the page and the specification. It imports nothing of the product, so that they share no mistake.
+ * Judges a history by docs/guarantees.md. An exception that the page states is counted, and any other anomaly
+ * is a breach. The checker is written from the page and the specification. It imports nothing of the product,
+ * so that they share no mistake.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { EntryOf, History } from '../history.ts';
@@ -68,7 +69,10 @@ function* judgeVersions(run: Observed): Iterable<Finding> {
   }
 }
 
-/** Node 0 founds the grove. Any other leader needs a hand-over to it, which has the rank 0, or a `take-over` on it. */
+/**
+ * Node 0 founds the grove. Any other leader needs a hand-over to it, which has the rank 0, or a `take-over`
+ * on it.
+ */
 function wasAskedToLead(run: Observed, { leader, grant }: Version): boolean {
   const node = run.nodeOf(leader);
   if (grant.rank === undefined && grant.recovery === undefined) return node === 0;
@@ -120,7 +124,8 @@ function* judgeAnswers(run: Observed): Iterable<Finding> {
     if (outcome === 'refused' && having.length > 0)
       yield breach('a refused change was published', write, `${mark}: ${write.message}`);
     if (outcome !== 'ok') continue;
-    // Perhaps no node read version `seq`. So check that no earlier version has the write, and that the leader has reached `seq`.
+    // Perhaps no node read version `seq`. So check that no earlier version has the write, and that the leader
+    // has reached `seq`.
     const next = run.readAfter(write.node, write.atMs)?.version;
     if (having.some((version) => version.seq < seq) || (next?.marks.has(mark) && next.seq < seq))
       yield breach('an ok names the wrong version', write, `${mark} is in a version before ${seq}`);
@@ -186,7 +191,10 @@ function* judgeValues(run: Observed): Iterable<Finding> {
   }
 }
 
-/** A value is the mark of its write. It may return with a restore, or with a version that lacks the later write. */
+/**
+ * A value is the mark of its write. It may return with a restore, or with a version that lacks the later
+ * write.
+ */
 function wentBack(run: Observed, earlier: EntryOf<'watched'>, call: EntryOf<'watched'>): boolean {
   const { node, name } = call;
   const [before, now] = [String(earlier.values[0]), String(call.values[0])];

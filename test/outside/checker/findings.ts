@@ -1,4 +1,6 @@
-/** All that the checker can find: breaches of docs/guarantees.md, and the exceptions that this page states. */
+/**
+ * All that the checker can find: breaches of docs/guarantees.md, and the exceptions that this page states.
+ */
 
 /** `canHeal`: the guarantee is about the end of a run, so the breach may disappear if the run goes on. */
 export const breachTable = {

@@ -1,4 +1,7 @@
-/** A history, indexed for the checker's questions: which versions existed, which node read which, and who was restored when. */
+/**
+ * A history, indexed for the checker's questions: which versions existed, which node read which, and who was
+ * restored when.
+ */
 import type { Entry, EntryOf, History } from '../history.ts';
 import { isOlder, type Version, versionOf } from './versions.ts';
 
@@ -85,7 +88,10 @@ export class Observed {
     );
   }
 
-  /** The versions with which the node of that key came back from a restore, before these versions were all read. */
+  /**
+   * The versions with which the node of that key came back from a restore, before these versions were all
+   * read.
+   */
   backupsBefore(fingerprint: string, ...versions: readonly Version[]): readonly Version[] {
     const lastMs = Math.max(...versions.map(({ atMs }) => atMs));
     return this.all('restored')
@@ -93,7 +99,10 @@ export class Observed {
       .flatMap(({ node, atMs }) => this.readAfter(node, atMs)?.version ?? []);
   }
 
-  /** Whether its leader came back from a restore with an older version, and may have signed the number of `version` again. */
+  /**
+   * Whether its leader came back from a restore with an older version, and may have signed the number of
+   * `version` again.
+   */
   mayBeSignedTwice(version: Version, ...others: readonly Version[]): boolean {
     return this.backupsBefore(version.leader, version, ...others).some(
       (backup) => backup.term !== version.term || backup.seq < version.seq,

@@ -1,4 +1,6 @@
-/** Writes small histories for the checker's own test. Three nodes begin with one version, and node 0 leads. */
+/**
+ * Writes small histories for the checker's own test. Three nodes begin with one version, and node 0 leads.
+ */
 import { generateKeyPairSync, sign } from 'node:crypto';
 import type { Entry, History, Observation, Operation, Request, Signed, Term } from '../history.ts';
 import { fingerprintOf, signedBytes } from './versions.ts';
@@ -93,7 +95,10 @@ export class Story {
     this.record(node, { kind: 'watched', name: 'left', values });
   }
 
-  /** The faults are over: `leader` writes, its members read that version and its values, and it names these changes as undone. */
+  /**
+   * The faults are over: `leader` writes, its members read that version and its values, and it names these
+   * changes as undone.
+   */
   end(leader: Node, ...undone: readonly string[]): void {
     const signed = this.write(leader, { isLast: true });
     const left = signed.payload.params.find(({ name }) => name === 'left')?.value;

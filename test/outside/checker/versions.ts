@@ -1,4 +1,7 @@
-/** A version as the specification defines it: its signature, its place in the order of versions, and its content. */
+/**
+ * A version as the specification defines it: its signature, its place in the order of versions, and its
+ * content.
+ */
 import { createHash, createPublicKey, verify } from 'node:crypto';
 import type { Signed, Term, Values } from '../history.ts';
 

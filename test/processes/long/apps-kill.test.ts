@@ -1,7 +1,7 @@
 /**
- * A node killed while the command of an app runs, while a value waits for it, and between storing a payload and telling
- * the app: in the end the app has the grove's value and every value that stayed was told, once begun after the other.
- * `APPS_KILL_ROUNDS` makes more rounds, `APPS_KILL_SEED` repeats a run.
+ * A node killed while the command of an app runs, while a value waits for it, and between storing a payload
+ * and telling the app: in the end the app has the grove's value and every value that stayed was told, once
+ * begun after the other. `APPS_KILL_ROUNDS` makes more rounds, `APPS_KILL_SEED` repeats a run.
  */
 import { createHash, randomInt } from 'node:crypto';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -17,7 +17,8 @@ describe('a node that is killed', () => {
   let place: Place;
   afterEach(() => place.clear());
 
-  // g[verify actuation.interrupted] g[verify actuation.leftovers] g[verify actuation.same-transaction] g[verify actuation.restart]
+  // g[verify actuation.interrupted] g[verify actuation.leftovers] g[verify actuation.same-transaction]
+  // g[verify actuation.restart]
   it(
     'at any moment around a change still brings the last value to the app, and never two runs at once',
     async () => {
@@ -27,7 +28,8 @@ describe('a node that is killed', () => {
       place = createPlace();
       const node = await start(await place.start('a'));
       const notes = new Notes(place, 'web');
-      // Long enough for a kill during the command. Without a kill, this command would outlast the start of the next command.
+      // Long enough for a kill during the command. Without a kill, this command would outlast the start of
+      // the next command.
       const script = 'echo "begin $NEW_VALUE" >> "$0"; sleep 0.04; echo "end $NEW_VALUE" >> "$0"';
       await node.daemon.ask('grove', 'init', '--label', 'a');
       await publish(node, 'value 0');
@@ -38,7 +40,8 @@ describe('a node that is killed', () => {
       let count = 0;
       const kept: string[] = ['value 0'];
       for (let round = 0; round < rounds; round += 1) {
-        // One change for the running command, one that waits, and one that the kill may hit before it is stored.
+        // One change for the running command, one that waits, and one that the kill may hit before it is
+        // stored.
         const publishes = 1 + below(3);
         for (let more = 1; more < publishes; more += 1) {
           count += 1;

@@ -1,6 +1,7 @@
 /**
- * The CI job of docs/operating/fleet.md through a month of commits, on real nodes. The job is red exactly when a change was bad,
- * and after each green run the grove equals the file. The tests are the days of one grove, and run in their order.
+ * The CI job of docs/operating/fleet.md through a month of commits, on real nodes. The job is red exactly
+ * when a change was bad, and after each green run the grove equals the file. The tests are the days of one
+ * grove, and run in their order.
  */
 import { execFile } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -21,7 +22,10 @@ let place: Place;
 let work: string;
 let leader: Daemon;
 let token: string;
-/** The clinics 1 and 2, which go by these numbers, are invited into the north. The others enrol into the south. */
+/**
+ * The clinics 1 and 2, which go by these numbers, are invited into the north. The others enrol into the
+ * south.
+ */
 const clinics: Daemon[] = [];
 /** The newest commit. */
 let file: Required<Level> & { groups: { north: Level; south?: Level }; members?: { [label: string]: Level } };
@@ -45,7 +49,10 @@ function checkOut(): string {
   return checkout;
 }
 
-/** Runs the job on a checkout of its own, and expects this exit code. Only its bake time differs from the manual's. */
+/**
+ * Runs the job on a checkout of its own, and expects this exit code. Only its bake time differs from the
+ * manual's.
+ */
 async function job(exitCode: number, { step = 'publish', bake = '1s' } = {}): Promise<string> {
   const checkout = checkOut();
   copyFileSync(new URL('../../../docs/example-repository/ci.sh', import.meta.url), join(checkout, 'job.sh'));

@@ -1,7 +1,7 @@
 /**
  * The job of docs/example-repository, unchanged, through a month of commits on real nodes. One site is off
- * throughout. The example's own apps need root, so the commits sign and assign a shop, which writes down what it was started with. The
- * tests are the days of one grove, and run in their order.
+ * throughout. The example's own apps need root, so the commits sign and assign a shop, which writes down what
+ * it was started with. The tests are the days of one grove, and run in their order.
  */
 
 import { execFile } from 'node:child_process';

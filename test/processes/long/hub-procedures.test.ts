@@ -1,6 +1,7 @@
 /**
- * The procedures of `docs/operating/network.md` and its reference, run as they stand on real nodes. The leader and two sites are behind NATs of their
- * own, one site is off during each procedure, and no command runs on a site.
+ * The procedures of `docs/operating/network.md` and its reference, run as they stand on real nodes. The
+ * leader and two sites are behind NATs of their own, one site is off during each procedure, and no command
+ * runs on a site.
  */
 import { execFile } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -50,7 +51,10 @@ async function starWithOneSiteOff() {
   };
   const ask = async (...words: readonly string[]) => JSON.parse(await ctl('office', '--json', ...words));
 
-  /** Runs the lines `MACHINE$ COMMAND` under a heading, with what the command before printed in place of the capitals. */
+  /**
+   * Runs the lines `MACHINE$ COMMAND` under a heading, with what the command before printed in place of the
+   * capitals.
+   */
   const follow = async (heading: string) => {
     const block = manual.split(`## ${heading}\n`)[1]?.split('```')[1] ?? '';
     let printed = '';

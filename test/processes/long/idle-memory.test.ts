@@ -1,4 +1,7 @@
-/** `test/daemon/program/idle-collection.test.ts` has the rules of the collection. This test waits for a real one. */
+/**
+ * `test/daemon/program/idle-collection.test.ts` has the rules of the collection. This test waits for a real
+ * one.
+ */
 import { readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { createPlace } from '../support.ts';

@@ -1,6 +1,6 @@
 /**
- * `list-exports.mjs DIST MODULE...` imports modules of a build in this order, and prints as JSON the names that each exports, or why it
- * cannot be imported.
+ * `list-exports.mjs DIST MODULE...` imports modules of a build in this order, and prints as JSON the names
+ * that each exports, or why it cannot be imported.
  */
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

@@ -1,5 +1,5 @@
-// A leader and a member in one program, which has no free descriptor, or whose disk fails every read, for some seconds.
-// Prints one line when both work again. An uncaught exception ends the program with an error.
+// A leader and a member in one program, which has no free descriptor, or whose disk fails every read, for
+// some seconds. Prints one line when both work again. An uncaught exception ends the program with an error.
 import { closeSync, openSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -54,7 +54,10 @@ function takeDescriptors() {
   };
 }
 
-/** See `failing-reads.c`. SQLite's cache would hide the fault, so both nodes are made to give up, and have to read again. */
+/**
+ * See `failing-reads.c`. SQLite's cache would hide the fault, so both nodes are made to give up, and have to
+ * read again.
+ */
 function failReads() {
   const files = ['leader', 'member'].flatMap((name) =>
     readdirSync(join(directory, name)).map((file) =>

@@ -1,6 +1,6 @@
 /**
- * Runs in a network of its own, as its silent name server. Dials eight names that hang, then one of `/etc/hosts`, prints what
- * became of the dials, and ends when nothing keeps it.
+ * Runs in a network of its own, as its silent name server. Dials eight names that hang, then one of
+ * `/etc/hosts`, prints what became of the dials, and ends when nothing keeps it.
  */
 import { createSocket } from 'node:dgram';
 import { createEndpoint, createEphemeralIdentity } from '../../../src/node/transport/index.ts';

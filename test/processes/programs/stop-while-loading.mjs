@@ -1,4 +1,7 @@
-/** Preloaded into a program: it gets the signal `STOP_WITH` while it loads its modules, as it comes to the one named `STOP_AT`. */
+/**
+ * Preloaded into a program: it gets the signal `STOP_WITH` while it loads its modules, as it comes to the one
+ * named `STOP_AT`.
+ */
 import { registerHooks } from 'node:module';
 
 registerHooks({

@@ -1,6 +1,7 @@
 /**
- * What a script may rely on in the output of a command, as short texts: the exit code, the leading columns of each piped line, and the
- * fields of the JSON with their types. Sentences may be reworded, and do not count. Values that differ in each run are masked.
+ * What a script may rely on in the output of a command, as short texts: the exit code, the leading columns of
+ * each piped line, and the fields of the JSON with their types. Sentences may be reworded, and do not count.
+ * Values that differ in each run are masked.
  */
 import { userInfo } from 'node:os';
 import type { Json } from '../../../src/node/protocol/types.ts';
@@ -10,12 +11,16 @@ import type { CtlRun } from '../../processes/support.ts';
 const dependsOnMachine = (step: string) => step.endsWith(': doctor');
 
 /**
- * A peer has `reached_at` only after this node has dialled it, and a sentence has a `heading` only until the last member has reported.
- * When a wait ends, a member that was not awaited has an `outcome` only until it has reported.
+ * A peer has `reached_at` only after this node has dialled it, and a sentence has a `heading` only until the
+ * last member has reported. When a wait ends, a member that was not awaited has an `outcome` only until it
+ * has reported.
  */
 const dependsOnMoment = /\.(?:reached_at|heading|rollout\.members\[\]\.outcome)\b/;
 
-/** This step follows the first joins at once. Until the new members have reported, it warns that they may follow the param. */
+/**
+ * This step follows the first joins at once. Until the new members have reported, it warns that they may
+ * follow the param.
+ */
 const isEarlyWarning = (step: string, field: string) =>
   step.endsWith('param unset report-address') && field.startsWith('.warnings');
 
@@ -50,14 +55,20 @@ export function jsonFacts(step: string, { exitCode, stdout, stderr }: CtlRun): r
   ];
 }
 
-/** Whether a recorded fact is among today's. A table may have gained columns at its end, and a field that was null a value. */
+/**
+ * Whether a recorded fact is among today's. A table may have gained columns at its end, and a field that was
+ * null a value.
+ */
 export function holds(fact: string, today: readonly string[]): boolean {
   return today.some(
     (known) => known === fact || ['  ', '=', '.', '['].some((next) => known.startsWith(fact + next)),
   );
 }
 
-/** A heading counts whole, and so does a line of one word. Of a row the first two columns count, but never the last, which is often a sentence. */
+/**
+ * A heading counts whole, and so does a line of one word. Of a row the first two columns count, but never the
+ * last, which is often a sentence.
+ */
 function leadingColumns(line: string): readonly string[] {
   const cells = cellsOf(line);
   if (cells.length === 1) return line.includes(' ') ? [] : [line];

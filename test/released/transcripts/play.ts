@@ -1,4 +1,7 @@
-/** Plays the session on real nodes, with the release's programs or with today's, and keeps what a script could rely on. */
+/**
+ * Plays the session on real nodes, with the release's programs or with today's, and keeps what a script could
+ * rely on.
+ */
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
@@ -16,12 +19,15 @@ export interface Programs {
   runCtl(argv: readonly string[], io: CtlIo): Promise<number>;
 }
 
-/** The facts of each step but `wait`, in their order: first those of its piped text, then those of its JSON. */
+/**
+ * The facts of each step but `wait`, in their order: first those of its piped text, then those of its JSON.
+ */
 export type Transcript = readonly { readonly step: string; readonly facts: readonly string[] }[];
 
 /**
- * Most steps change something, so each form of the output needs a grove of its own. They take turns, because `backup` and `restore` block
- * this process while they derive their key, and on a busy machine a connection of the other grove would time out meanwhile.
+ * Most steps change something, so each form of the output needs a grove of its own. They take turns, because
+ * `backup` and `restore` block this process while they derive their key, and on a busy machine a connection
+ * of the other grove would time out meanwhile.
  */
 export async function play(programs: Programs, steps: readonly string[]): Promise<Transcript> {
   const text = await playOnce(programs, steps, false);
@@ -102,8 +108,9 @@ interface ListedMember {
 const hasNotReported = ({ state, heard_at }: ListedMember) => heard_at === null && state !== 'revoked';
 
 /**
- * In the leader's first minute, `rollout` lists the re-invited `spare` as `silent`, without `actions`. The recording and
- * the replay both wait for that minute to end, so that a fast machine and a slow one print the same.
+ * In the leader's first minute, `rollout` lists the re-invited `spare` as `silent`, without `actions`. The
+ * recording and the replay both wait for that minute to end, so that a fast machine and a slow one print the
+ * same.
  */
 const isSilent = ({ state }: ListedMember) => state === 'silent';
 

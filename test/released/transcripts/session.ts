@@ -1,10 +1,11 @@
 /**
- * The commands of the last release's guide, as one session of an operator. Each step starts from the previous step's state.
+ * The commands of the last release's guide, as one session of an operator. Each step starts from the previous
+ * step's state.
  *
- * A step is `NODE: WORDS`. `~/` is the session's directory, `{NODE}` a fingerprint and `{NODE address}` an address. `{invite}` and `{token}`
- * are the last ones printed, and `{closed day}` is the weekday in three days.
- * `wait` lets the nodes and their apps come to rest. A changed step needs a new recording.
- * `[WORDS]` at the end of a step are given only to today's programs: a script must add them, as the changelog says.
+ * A step is `NODE: WORDS`. `~/` is the session's directory, `{NODE}` a fingerprint and `{NODE address}` an
+ * address. `{invite}` and `{token}` are the last ones printed, and `{closed day}` is the weekday in three
+ * days. `wait` lets the nodes and their apps come to rest. A changed step needs a new recording. `[WORDS]` at
+ * the end of a step are given only to today's programs: a script must add them, as the changelog says.
  */
 
 export const nodes = ['office', 'clinic-7', 'clinic-8', 'spare', 'newcomer'] as const;

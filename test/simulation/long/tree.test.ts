@@ -25,8 +25,8 @@ it.each(seeds)('a tree whose links keep breaking does not grow deeper with each 
 });
 
 // g[verify gossip.burst]
-// With seed 3 a member asks a peer that crashed just after its announcement, and waits `treeTimes.answer` for it.
-// `bursts.test.ts` loses a link during a burst in a small grove.
+// With seed 3 a member asks a peer that crashed just after its announcement, and waits `treeTimes.answer` for
+// it. `bursts.test.ts` loses a link during a burst in a small grove.
 it.each(variations(5, 6))(
   'members behind a crashed node get each payload of a burst in time (seed %i)',
   (seed) => {
@@ -42,7 +42,8 @@ it.each(variations(5, 6))(
 // g[verify gossip.pull]
 // The tests of the pure broadcast tree prove when a node asks for a payload.
 it.each(seeds)('a long payload is asked of nobody while the tree is about to bring it (seed %i)', (seed) => {
-  // Its list of members alone makes the payload a long one, and every link carries payloads, since none was pruned.
+  // Its list of members alone makes the payload a long one, and every link carries payloads, since none was
+  // pruned.
   const plan = standardPlan({ ...noFaults, seed, nodes: 120, publishes: 1 });
   const played = play({ seed, nodes: 120, warmUp: 1, conditions: { latencyMs }, plan });
   const { summary, publishes } = resultOf(played, { scenario: null, wallMs: 0, rssBytes: 0 });

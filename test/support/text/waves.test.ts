@@ -1,4 +1,6 @@
-/** Who is to try a change, as people type it: a name that is a number must never become a number of members. */
+/**
+ * Who is to try a change, as people type it: a name that is a number must never become a number of members.
+ */
 import { expect, it } from 'vitest';
 import { needsMembers, readWave } from '../../../src/support/text/index.ts';
 

@@ -1,4 +1,6 @@
-/** YAML files written by people: input that YAML would silently change is reported with its line and a remedy. */
+/**
+ * YAML files written by people: input that YAML would silently change is reported with its line and a remedy.
+ */
 import { describe, expect, it } from 'vitest';
 import { describeProblems, YamlFile, YamlValues } from '../../../src/support/text/yaml/index.ts';
 

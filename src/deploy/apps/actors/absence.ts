@@ -1,8 +1,10 @@
 /**
- * Tells which versions were published while this node was away: before its start, or before it was restored from a backup.
+ * Tells which versions were published while this node was away: before its start, or before it was restored
+ * from a backup.
  *
- * Dates alone cannot tell, because a machine that has just booted may have any time on its clock. So the first peer's greeting
- * decides: the versions up to that peer's were missed. A peer that does not lead may have been away too, so then dates count as well.
+ * Dates alone cannot tell, because a machine that has just booted may have any time on its clock. So the
+ * first peer's greeting decides: the versions up to that peer's were missed. A peer that does not lead may
+ * have been away too, so then dates count as well.
  */
 
 import type { GroveLog } from '../../../../actors/grove-ports.ts';
@@ -19,7 +21,10 @@ const skewMs = 5 * 60_000;
 const firstLinksMs = 10_000;
 /** A restored node has fetched the newest version within this time of its first link. */
 const recentMs = 24 * 60 * 60_000;
-/** How long a restored app with `confirm.link` waits for a greeting. The machine may need that app to reach any peer. */
+/**
+ * How long a restored app with `confirm.link` waits for a greeting. The machine may need that app to reach
+ * any peer.
+ */
 const greetingMs = 10_000;
 /** The time-out for the version that the greeting announced, which may cross a slow line. */
 const versionMs = 5 * 60_000;
@@ -30,7 +35,10 @@ export function mayBeOutdated(store: GroveStore, { restored, definition }: AppRo
 }
 
 // g[impl restore.copied]
-/** After a comparison. In a copied database, an app whose files differ counts as restored. One whose files match has only moved. */
+/**
+ * After a comparison. In a copied database, an app whose files differ counts as restored. One whose files
+ * match has only moved.
+ */
 export function judgeCopiedApp(store: DeployPorts['store'], row: AppRow, isDifferent: boolean): void {
   const { name } = row.definition;
   const copy = store.note(restoreNote);
@@ -96,7 +104,10 @@ export class Absence {
     });
   }
 
-  /** After a power cut, sites that have missed the same versions may greet each other before any other peer does. */
+  /**
+   * After a power cut, sites that have missed the same versions may greet each other before any other peer
+   * does.
+   */
   #mayGiveWay({ seq, isLeader, atMs }: FirstGreeting): boolean {
     return !isLeader && seq <= this.#startSeq && Math.abs(this.#ports.clock.now() - atMs) <= firstLinksMs;
   }
@@ -124,8 +135,9 @@ export class Absence {
 
   // g[impl window.restored]
   /**
-   * Whether the machine may have run this version before its database was restored. A change that waits in the backup too may have
-   * run if its window has opened since, at `opensMs`, or if a later version has hurried it.
+   * Whether the machine may have run this version before its database was restored. A change that waits in
+   * the backup too may have run if its window has opened since, at `opensMs`, or if a later version has
+   * hurried it.
    */
   mayHaveRun(seq: number, opensMs: () => number): boolean {
     const { store } = this.#ports;

@@ -1,10 +1,12 @@
 /**
  * Which sources the signed apps of a node want, and which apps wait for them.
  *
- * An app takes a definition only when the files of that definition are here. A new app, and one that a restore or a healing has brought
- * back, has its definition already, so its run waits instead. Undo and repair never wait: the root helper keeps the files for them.
+ * An app takes a definition only when the files of that definition are here. A new app, and one that a
+ * restore or a healing has brought back, has its definition already, so its run waits instead. Undo and
+ * repair never wait: the root helper keeps the files for them.
  *
- * What must always hold: only a verified definition makes an app want a source. All of this follows from the store, so none is stored.
+ * What must always hold: only a verified definition makes an app want a source. All of this follows from the
+ * store, so none is stored.
  */
 
 import { holdsField } from '../../../node/protocol/index.ts';
@@ -31,7 +33,9 @@ import { assignmentOf } from './assigned-change.ts';
 export class AppFetches {
   readonly #ports: Pick<DeployPorts, 'store' | 'host'>;
   readonly #sources: NodeSources;
-  /** For each app that wants sources: those of the definition that it waited for at its last review, if any. */
+  /**
+   * For each app that wants sources: those of the definition that it waited for at its last review, if any.
+   */
   readonly #awaited = new Map<string, readonly ObjectRef[]>();
   /** The apps whose running operation is slow to put its files in place. */
   readonly #slowToPlace = new Set<string>();
@@ -41,13 +45,19 @@ export class AppFetches {
     this.#sources = sources;
   }
 
-  /** Calls `progressed` when a source has become whole, is further, or has met an obstacle. Returns how to stop. */
+  /**
+   * Calls `progressed` when a source has become whole, is further, or has met an obstacle. Returns how to
+   * stop.
+   */
   watch(progressed: () => void): () => void {
     return this.#sources.progressed.add(progressed);
   }
 
   // g[impl fetch.wanted]
-  /** Tells the node which sources this app wants now. Those of its earlier definitions are kept, and not fetched. */
+  /**
+   * Tells the node which sources this app wants now. Those of its earlier definitions are kept, and not
+   * fetched.
+   */
   review(app: string, row: AppRow | null = this.#ports.store.apps.app(app)): void {
     if (row?.definition.signed === undefined) {
       this.#sources.placings.delete(app);
@@ -125,7 +135,10 @@ export class AppFetches {
   }
 
   // g[impl fetch.first]
-  /** Whether the app's own definition waits for files that this machine may never have had. A change that has begun goes on to its verdict. */
+  /**
+   * Whether the app's own definition waits for files that this machine may never have had. A change that has
+   * begun goes on to its verdict.
+   */
   holdsRun(row: AppRow): boolean {
     const { definition, pendingRun, phase } = row;
     if (phase.is === 'changing' || phase.is === 'probation' || !this.#lacks(definition)) return false;
@@ -191,7 +204,10 @@ function isReturn({ lastGood }: AppRow, definition: AppDefinition): boolean {
 }
 
 // g[impl copies.try-later]
-/** Lets the tasks of an app read objects through `sources`, which has a damaged one fetched again, and learn that they must keep all of them. */
+/**
+ * Lets the tasks of an app read objects through `sources`, which has a damaged one fetched again, and learn
+ * that they must keep all of them.
+ */
 export function readingSources(
   changes: AppChanges,
   sources: Pick<NodeSources, 'read'> & Pick<BlockStore, 'isPinned'>,

@@ -1,4 +1,6 @@
-/** Lists the apps of this node for its report: the state of each, the version that it runs, and why it fails. */
+/**
+ * Lists the apps of this node for its report: the state of each, the version that it runs, and why it fails.
+ */
 
 import {
   type AppReason,
@@ -131,8 +133,8 @@ function otherDigest(apps: AppStore, assignment: Assignment | undefined): string
 
 // g[impl report.reason]
 /**
- * The reason for an app's trouble, for the leader: Grove's own message, and with `tell_leader` also the command's output. Null when
- * the reason would add no detail to the trouble.
+ * The reason for an app's trouble, for the leader: Grove's own message, and with `tell_leader` also the
+ * command's output. Null when the reason would add no detail to the trouble.
  */
 function reasonOf(
   apps: AppStore,
@@ -178,7 +180,10 @@ function reasonOf(
 /** The failed run is followed by its undo, and perhaps by some repairs of files. */
 export const operationsLooked = 8;
 
-/** These steps run no command of the app, and the output of their operation is that of a command that succeeded. */
+/**
+ * These steps run no command of the app, and the output of their operation is that of a command that
+ * succeeded.
+ */
 const stepsWithoutOutput: readonly AppRow['failedStep'][] = [null, 'link', 'render', 'signal', 'restart'];
 
 // g[impl report.failed-undo]

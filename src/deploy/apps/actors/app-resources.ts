@@ -1,4 +1,7 @@
-/** What the actors of a node's apps share. Values and the output of commands stay here, because events are visible on the page. */
+/**
+ * What the actors of a node's apps share. Values and the output of commands stay here, because events are
+ * visible on the page.
+ */
 
 import type { BareResources } from '../../../../actors/node-resources.ts';
 import type { RequestActor } from '../../../node/protocol/types.ts';

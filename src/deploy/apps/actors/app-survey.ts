@@ -1,6 +1,6 @@
 /**
- * Answers read-only questions about apps: how files differ from their definition, and what a new definition would
- * change.
+ * Answers read-only questions about apps: how files differ from their definition, and what a new definition
+ * would change.
  */
 
 import { hideSecrets, type Refusal, type Result } from '../../../node/protocol/index.ts';
@@ -192,8 +192,8 @@ function runsOf(
 }
 
 /**
- * Without a stamp, the comparison reads the content instead of trusting size and times. `earlierSecrets`: the secrets of the
- * definition in force, which a new definition may drop while the file still contains them.
+ * Without a stamp, the comparison reads the content instead of trusting size and times. `earlierSecrets`: the
+ * secrets of the definition in force, which a new definition may drop while the file still contains them.
  */
 async function compare(
   ports: DeployPorts,

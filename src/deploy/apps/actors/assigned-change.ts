@@ -10,13 +10,19 @@ export function assignmentOf(apps: AppStore, { definition }: AppRow): Assignment
 }
 
 // g[impl signed.local-tried]
-/** Whether an equal local app may now become the signed app, because its trial has ended. `tried`: the apps of this member's trial. */
+/**
+ * Whether an equal local app may now become the signed app, because its trial has ended. `tried`: the apps of
+ * this member's trial.
+ */
 export function isMoveDue({ app, is }: Assignment, tried: readonly string[] = []): boolean {
   return is === 'equal' && !tried.includes(app);
 }
 
 // g[impl signed.tried]
-/** `[definitionParam]` when the app's definition after this decision is one of a trial. After a refusal the running definition keeps its mark. */
+/**
+ * `[definitionParam]` when the app's definition after this decision is one of a trial. After a refusal the
+ * running definition keeps its mark.
+ */
 export function triedDefinition(
   assignment: Assignment | null,
   row: AppRow,

@@ -1,9 +1,10 @@
 /**
  * On the leader: completes a member's report with the params that its signed apps follow.
  *
- * That list is long, and the leader can compute it from the definitions that it has published. So the member sends only a digest of the
- * list, and a mask of the assigned apps that the list leaves out (`report-derived.ts`). The leader computes the list, and the report
- * takes it only if the digests agree. Other nodes forward the report as it is, because they parse no unverified definition.
+ * That list is long, and the leader can compute it from the definitions that it has published. So the member
+ * sends only a digest of the list, and a mask of the assigned apps that the list leaves out
+ * (`report-derived.ts`). The leader computes the list, and the report takes it only if the digests agree.
+ * Other nodes forward the report as it is, because they parse no unverified definition.
  */
 
 import {
@@ -40,7 +41,8 @@ export function paramsDeriver(needs: Needs<'cache', 'verifier' | 'signer'>) {
     });
     const chunks = deriveChunks(mask, assigned);
     if (byDigest.size >= cachedMax) byDigest.clear();
-    // The digests differ if the member reports on another version. Such a list must not be cached for other members.
+    // The digests differ if the member reports on another version. Such a list must not be cached for other
+    // members.
     if (Object.hasOwn(chunks, digest)) byDigest.set(digest, chunks);
     return withChunks(report, chunks);
   };

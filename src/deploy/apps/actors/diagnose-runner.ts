@@ -1,4 +1,7 @@
-/** Runs the `diagnose` commands of this node's apps, or describes the node, at a bounded rate. The output goes to the caller alone, and is never stored. */
+/**
+ * Runs the `diagnose` commands of this node's apps, or describes the node, at a bounded rate. The output goes
+ * to the caller alone, and is never stored.
+ */
 
 import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import type { Inbox } from '../../../../actors/inbox.ts';
@@ -124,8 +127,9 @@ export class DiagnoseRunner {
 
   // g[impl diagnose.hidden]
   /**
-   * A journal also has the lines of other apps, and a secret may have changed while the command ran. Secrets may overlap, so all are
-   * hidden in one pass. That happens here, because a process of this app's user must not get the secrets of other apps.
+   * A journal also has the lines of other apps, and a secret may have changed while the command ran. Secrets
+   * may overlap, so all are hidden in one pass. That happens here, because a process of this app's user must
+   * not get the secrets of other apps.
    */
   #resultOf(
     { output, exitCode, failure }: ChangeOutcome,
@@ -151,7 +155,10 @@ export class DiagnoseRunner {
   }
 }
 
-/** The values that `diagnose` gets, and the app's secrets. Null when a secret cannot be read, and so cannot be hidden. */
+/**
+ * The values that `diagnose` gets, and the app's secrets. Null when a secret cannot be read, and so cannot be
+ * hidden.
+ */
 export function diagnosisInput(needs: DiagnoseNeeds, row: AppRow) {
   const held = readApp(needs, row);
   if (lostSecret(held) !== null) return null;
@@ -176,7 +183,10 @@ function listOf(title: string, entries: readonly string[]): readonly string[] {
   return ['', `${title}:`, ...shown, ...(leftOut > 0 ? [`  and ${leftOut} more`] : [])];
 }
 
-/** The values that the app runs with. After an undo some may not fit the newest definition, and the helper would refuse those. */
+/**
+ * The values that the app runs with. After an undo some may not fit the newest definition, and the helper
+ * would refuse those.
+ */
 function valuesOf(needs: DiagnoseNeeds, row: AppRow): AppValues {
   const running = runningValues(needs, row) ?? {};
   return Object.fromEntries(
@@ -192,8 +202,9 @@ function valuesOf(needs: DiagnoseNeeds, row: AppRow): AppValues {
 
 // g[impl diagnose.hidden]
 /**
- * The secrets that a diagnosis hides: those that this member's apps follow, await or once had. The grove's other secrets stay out,
- * because the marks in the output would let a key that only publishes test guesses at them.
+ * The secrets that a diagnosis hides: those that this member's apps follow, await or once had. The grove's
+ * other secrets stay out, because the marks in the output would let a key that only publishes test guesses at
+ * them.
  */
 export function memberSecrets(needs: DiagnoseNeeds): readonly string[] {
   const { apps } = needs.ports.store;

@@ -1,6 +1,6 @@
 /**
- * Which apps come before an app, and how far they are with their own changes. Also the secrets that several apps of a
- * node follow, as a database and its client do. It only reads the store.
+ * Which apps come before an app, and how far they are with their own changes. Also the secrets that several
+ * apps of a node follow, as a database and its client do. It only reads the store.
  */
 import { paramOfApp } from '../../../node/protocol/index.ts';
 import type { AppRow, AppStore } from '../../ports.ts';
@@ -20,7 +20,10 @@ export interface EarlierApps {
   waitsItself(app: string, other: string): boolean;
 }
 
-/** The apps that this app reaches through `after`, the last in the order first. Apps that form a cycle with it are left out. */
+/**
+ * The apps that this app reaches through `after`, the last in the order first. Apps that form a cycle with it
+ * are left out.
+ */
 export function earlierApps(apps: AppStore, { name, after = [] }: AppDefinition): EarlierApps {
   const afters = new Map([[name, after]]);
   const names: string[] = [];

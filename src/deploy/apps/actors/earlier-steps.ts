@@ -1,9 +1,9 @@
 /**
- * An app starts no steps while an earlier app runs its own. This orders the runs that `app-order.ts` lets pass: those after a boot or
- * a restore, repairs, restarts, and values that the earlier app does not get.
+ * An app starts no steps while an earlier app runs its own. This orders the runs that `app-order.ts` lets
+ * pass: those after a boot or a restore, repairs, restarts, and values that the earlier app does not get.
  *
- * What must always hold: the wait ends by itself. So no app waits for an earlier app that is held, has failed or is on probation. An earlier app
- * whose work is still pending gets only a few seconds to begin it.
+ * What must always hold: the wait ends by itself. So no app waits for an earlier app that is held, has failed
+ * or is on probation. An earlier app whose work is still pending gets only a few seconds to begin it.
  */
 import type { Needs } from '../../actors/resources.ts';
 import type { AppRow, AppStore } from '../../ports.ts';
@@ -12,7 +12,10 @@ import { earlierApps } from './earlier-apps.ts';
 
 type StepNeeds = Needs<'pace' | 'files', 'store' | 'clock'>;
 
-/** How long to wait for an earlier app to begin its pending work. If it takes longer, it is blocked by something else, such as its window. */
+/**
+ * How long to wait for an earlier app to begin its pending work. If it takes longer, it is blocked by
+ * something else, such as its window.
+ */
 const beginsWithinMs = 5_000;
 
 // g[impl order.steps]
@@ -23,7 +26,8 @@ export function awaitsEarlierSteps(needs: StepNeeds, definition: AppDefinition):
   const notes = pace.of(definition.name);
   const nowMs = ports.clock.monotonicMs();
   const able = ableEarlierApps(needs, definition);
-  // An earlier app may itself be waiting for another app. Its `beginsWithinMs` then count from the end of that wait.
+  // An earlier app may itself be waiting for another app. Its `beginsWithinMs` then count from the end of
+  // that wait.
   const isAhead = (app: string) => isRunning(apps, app) || nowMs < (pace.of(app).givesWayUntilMs ?? 0);
   if ([...able.keys()].some(isAhead)) notes.givesWayUntilMs = nowMs + beginsWithinMs;
   else if ([...able].some(([app, row]) => files.willLookAt(app) || hasWork(apps, row)))

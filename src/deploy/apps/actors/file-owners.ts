@@ -1,8 +1,9 @@
 /**
  * Which app a file belongs to.
  *
- * The signed apps of a member apply a version independently. If ownership followed their current definitions, a
- * file could never move from one app to another in one version. So a signed app owns the files of its assigned definition.
+ * The signed apps of a member apply a version independently. If ownership followed their current definitions,
+ * a file could never move from one app to another in one version. So a signed app owns the files of its
+ * assigned definition.
  */
 
 import type { AppRow, AppStore, AppTask, Assignment } from '../../ports.ts';
@@ -40,7 +41,10 @@ export function definitionsToRun(apps: AppStore, rows: readonly AppRow[]): reado
 }
 
 // g[impl signed.moved-files]
-/** For the task of a signed app. An app that has undone its definition gives up the files that only this definition has. */
+/**
+ * For the task of a signed app. An app that has undone its definition gives up the files that only this
+ * definition has.
+ */
 export function filesOfOthers(
   apps: AppStore,
   { name, signed }: AppDefinition,

@@ -1,6 +1,7 @@
 /**
- * An app has its own copy of each value that it follows. The disk may change a digit of that copy, or lose the key that a secret is
- * sealed with. So the copy is compared with the verified payload before it is used, and the payload is right.
+ * An app has its own copy of each value that it follows. The disk may change a digit of that copy, or lose
+ * the key that a secret is sealed with. So the copy is compared with the verified payload before it is used,
+ * and the payload is right.
  */
 
 import type { Needs } from '../../actors/resources.ts';
@@ -11,7 +12,8 @@ import { groveValueOf } from './grove-value.ts';
 // g[impl healing.followed-values]
 export function repairFollowedValues(parts: Needs<'log', 'store' | 'signer' | 'secrets'>, app: string): void {
   const { apps } = parts.ports.store;
-  // Only mappings that are up to date can be compared with the payload: the others rightly hold an older value.
+  // Only mappings that are up to date can be compared with the payload: the others rightly hold an older
+  // value.
   const current = apps
     .mappingsOf(app)
     .filter(

@@ -1,4 +1,7 @@
-/** Decrypts secret grove params for the apps that follow them. An app's secret is encrypted again before it is stored. */
+/**
+ * Decrypts secret grove params for the apps that follow them. An app's secret is encrypted again before it is
+ * stored.
+ */
 
 import { ownKeyOf, secretText } from '../../../../actors/payloads/secret-sealer.ts';
 import {
@@ -33,7 +36,10 @@ export function groveValueOf<Row extends Param>({ ports }: ValueNeeds, row: Row)
   return { ...row, value: '', unreadable: opened.reason, isKeyAwaited: isAwaited };
 }
 
-/** This node's value of a param in a payload, leaving its trial aside. Null: it has none, or cannot open the secret. */
+/**
+ * This node's value of a param in a payload, leaving its trial aside. Null: it has none, or cannot open the
+ * secret.
+ */
 export function untriedText(
   ports: Pick<DeployPorts, 'signer'>,
   { trial: _trial, ...payload }: Payload,
@@ -52,7 +58,9 @@ export function pendingValues(parts: ValueNeeds, app: string): readonly (Pending
 }
 
 // g[impl mapping.secret-awaited]
-/** The secrets that the app follows after `plan`, and whose key the leader has yet to publish for this member. */
+/**
+ * The secrets that the app follows after `plan`, and whose key the leader has yet to publish for this member.
+ */
 export function awaitedSecrets(
   parts: ValueNeeds,
   { definition, mappings }: HeldApp,

@@ -41,7 +41,10 @@ export function checkedConfirm(row: AppFacts): AppConfirm | null {
 const staleCodeMs = 4_000;
 
 // g[impl change.stale-code]
-/** How long an `http` check without `for` has to pass, because the earlier code may give the first answers. Otherwise 0. */
+/**
+ * How long an `http` check without `for` has to pass, because the earlier code may give the first answers.
+ * Otherwise 0.
+ */
 export function impliedForMs(row: AppFacts): number {
   const { confirm, sources } = targetDefinition(row);
   if (confirm?.http === undefined || confirm.for_ms > 0 || sources === undefined) return 0;
@@ -60,7 +63,10 @@ function mayHaveNewCopies(row: AppFacts): boolean {
   return revision > lastGood.revision + 1 || carried(lastGood.definition) !== carried(definition);
 }
 
-/** The applied definition, values and secrets. Null before the app's first run, and after the undo of its first change. */
+/**
+ * The applied definition, values and secrets. Null before the app's first run, and after the undo of its
+ * first change.
+ */
 export function checkedState(needs: Pick<CheckNeeds, 'ports'>, row: AppRow): CheckedState | null {
   const { definition, hasGoodValues } = row;
   const phase = resumed(row.phase);

@@ -1,4 +1,7 @@
-/** Where the health actor of each app posts its record. A record holds a command's output, so it travels in no event. */
+/**
+ * Where the health actor of each app posts its record. A record holds a command's output, so it travels in no
+ * event.
+ */
 
 import type { AppHealth } from '../../../node/protocol/index.ts';
 import type { FailedCheck, HealthRecord } from '../rules/index.ts';

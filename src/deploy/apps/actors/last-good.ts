@@ -1,4 +1,7 @@
-/** Reads an app's last good definition and values, and copies them before something unconfirmed takes their place. */
+/**
+ * Reads an app's last good definition and values, and copies them before something unconfirmed takes their
+ * place.
+ */
 
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow } from '../../ports.ts';
@@ -47,7 +50,10 @@ export function lastGoodOf(needs: GoodNeeds, row: AppRow): LastGood | null {
 }
 
 // g[impl change.last-good]
-/** As much of the last good state as is known: enough to check the service, though perhaps not to render its files. */
+/**
+ * As much of the last good state as is known: enough to check the service, though perhaps not to render its
+ * files.
+ */
 export function knownLastGood(needs: GoodNeeds, row: AppRow): LastGood | null {
   const copy = row.lastGood;
   if (copy === null && !row.hasGoodValues) return null;
@@ -66,9 +72,10 @@ export function knownLastGood(needs: GoodNeeds, row: AppRow): LastGood | null {
 
 // g[impl change.undo-retried]
 /**
- * The state that the next attempt of an undo runs. A new definition that only names another check, process or unit runs nothing
- * when it is applied, and may stay unconfirmed for months. By then the check, process or unit of the last good definition may be
- * gone. So after two failures the attempts alternate between the new definition and the last good one.
+ * The state that the next attempt of an undo runs. A new definition that only names another check, process or
+ * unit runs nothing when it is applied, and may stay unconfirmed for months. By then the check, process or
+ * unit of the last good definition may be gone. So after two failures the attempts alternate between the new
+ * definition and the last good one.
  */
 export function undoTargetOf(needs: GoodNeeds, row: AppRow): LastGood | null {
   const { phase, definition } = row;
@@ -133,7 +140,10 @@ export function runningValues(needs: GoodNeeds, row: AppRow): AppValues | null {
   );
 }
 
-/** The copy to store while the app takes the definition `next`, or a tried value. Null when the app has no last good state. */
+/**
+ * The copy to store while the app takes the definition `next`, or a tried value. Null when the app has no
+ * last good state.
+ */
 export function copyLastGood(
   needs: GoodNeeds,
   row: AppRow,
@@ -165,7 +175,10 @@ export function copyLastGood(
 }
 
 // g[impl signed.only-confirm]
-/** Adds to a decision's `step` whether the last good state stays in force, so that its run needs no steps. `wanted` has the run's values. */
+/**
+ * Adds to a decision's `step` whether the last good state stays in force, so that its run needs no steps.
+ * `wanted` has the run's values.
+ */
 export function withInForce(
   needs: GoodNeeds,
   row: AppRow,
@@ -183,7 +196,10 @@ export function withInForce(
   return { phase: next.phase, ...step, lastGood: { ...copy, isInForce } };
 }
 
-/** Decrypts the last good values. A secret that was sealed with a lost key is replaced by the param's current value. */
+/**
+ * Decrypts the last good values. A secret that was sealed with a lost key is replaced by the param's current
+ * value.
+ */
 export function openCopy(needs: GoodNeeds, row: AppRow, { values, sealed }: LastGoodCopy): AppValues {
   return mapValues(values, (value, param) => {
     if (value === null || !sealed.includes(param)) return value;

@@ -1,10 +1,11 @@
 /**
- * The probes of `confirm: {link: true}`: whether new connections from this node and to it can still be made. An open
- * link proves nothing, because a stateful firewall lets it through until the next boot.
+ * The probes of `confirm: {link: true}`: whether new connections from this node and to it can still be made.
+ * An open link proves nothing, because a stateful firewall lets it through until the next boot.
  *
- * A probe must not blame a change for what other machines do. So a connection to any member passes: the leader may be a
- * laptop that was just closed. And connections to this node are required only if one could be made before the change: an
- * inbound link alone may have come through an old NAT mapping, which no new connection finds.
+ * A probe must not blame a change for what other machines do. So a connection to any member passes: the
+ * leader may be a laptop that was just closed. And connections to this node are required only if one could be
+ * made before the change: an inbound link alone may have come through an old NAT mapping, which no new
+ * connection finds.
  *
  * Each `done` runs in a step of the actor that asked.
  */
@@ -20,7 +21,9 @@ import type { AppFailure, LinkTarget, ProbeDirection } from '../rules/index.ts';
 
 type Cancel = () => void;
 type Place = Pick<LinkTarget, 'fingerprint' | 'address'>;
-/** The state of the reports, which knows the linked peers and the leader. Absent while its actor is replaced. */
+/**
+ * The state of the reports, which knows the linked peers and the leader. Absent while its actor is replaced.
+ */
 type Neighbours = Pick<RelayState, 'membership' | 'links'> | undefined;
 /** The result of asking peers to dial this node. `unreached`: at least one peer tried, and all failed. */
 type DialBack = 'reached' | 'unreached' | 'unanswered';
@@ -40,7 +43,10 @@ export class LinkProbes {
   /** By id of the request. */
   readonly #asked = new Map<number, (linkId: string, reached: boolean) => void>();
   #requests = 0;
-  /** A peer has made a new connection to this node before a change. The inbound links that an undone change cut may not be back yet. */
+  /**
+   * A peer has made a new connection to this node before a change. The inbound links that an undone change
+   * cut may not be back yet.
+   */
   #wasDialled = false;
 
   constructor(ports: Pick<DeployPorts, 'transport' | 'store' | 'clock'>, links: ReadonlyMap<string, Link>) {
@@ -49,8 +55,8 @@ export class LinkProbes {
   }
 
   /**
-   * Finds the connections that work before a change, as the baseline for its probes. `inherited` is the target of an earlier,
-   * unconfirmed change, and must still pass.
+   * Finds the connections that work before a change, as the baseline for its probes. `inherited` is the
+   * target of an earlier, unconfirmed change, and must still pass.
    */
   findTarget(
     asker: AnyActorRef,
@@ -112,8 +118,9 @@ export class LinkProbes {
   }
 
   /**
-   * Whether to retry a change whose link probe also failed after the undo. Inbound, any answer from a peer suffices: the only
-   * member that could dial this node may be gone permanently, and the retry then needs no inbound connection.
+   * Whether to retry a change whose link probe also failed after the undo. Inbound, any answer from a peer
+   * suffices: the only member that could dial this node may be gone permanently, and the retry then needs no
+   * inbound connection.
    */
   canProbeAgain(
     asker: AnyActorRef,
@@ -139,7 +146,10 @@ export class LinkProbes {
     this.#reach(inbox, [place], (reached) => done(reached !== null));
   }
 
-  /** Addresses of members, the likeliest to answer first: in a large grove most members are behind NAT, and only a few are probed. */
+  /**
+   * Addresses of members, the likeliest to answer first: in a large grove most members are behind NAT, and
+   * only a few are probed.
+   */
   #places(near: Neighbours): readonly Place[] {
     const open = this.#open(near);
     const linked = (wanted: Link['direction']) => open.filter(({ direction }) => direction === wanted);
@@ -171,7 +181,10 @@ export class LinkProbes {
     return (near?.links ?? []).flatMap(({ linkId }) => this.#links.get(linkId) ?? []);
   }
 
-  /** Probes the first address, and the rest if that probe fails or is slow. Answers with the first address reached. */
+  /**
+   * Probes the first address, and the rest if that probe fails or is slow. Answers with the first address
+   * reached.
+   */
   #reach(inbox: Inbox, places: readonly Place[], done: (place: Place | null) => void): Cancel {
     const { transport, clock } = this.#ports;
     const timer = inbox.timer(clock, 'dials.due');
@@ -206,7 +219,10 @@ export class LinkProbes {
     return cancel;
   }
 
-  /** Asks peers for a new connection to this node, first the leader and those that have dialled it. One success is enough. */
+  /**
+   * Asks peers for a new connection to this node, first the leader and those that have dialled it. One
+   * success is enough.
+   */
   #ask(asker: AnyActorRef, done: (answer: DialBack) => void): Cancel {
     const near = noticesOf(asker.system).reports;
     const inbox = inboxOf(asker);

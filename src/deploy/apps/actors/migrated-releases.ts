@@ -1,4 +1,6 @@
-/** Which releases have migrated this machine's data, and whether the leader has gone back behind one of them. */
+/**
+ * Which releases have migrated this machine's data, and whether the leader has gone back behind one of them.
+ */
 
 import { declareNote } from '../../../node/ports/index.ts';
 import { leftFor, shortDigest } from '../../../node/protocol/index.ts';
@@ -6,7 +8,10 @@ import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow } from '../../ports.ts';
 import type { AppDefinition } from '../rules/index.ts';
 
-/** The short digests of the releases whose `migrate` has passed on this machine, also of undone ones. The newest first. */
+/**
+ * The short digests of the releases whose `migrate` has passed on this machine, also of undone ones. The
+ * newest first.
+ */
 const migratedNote = declareNote<readonly string[]>('migrated', []);
 
 /** Of all apps together. */

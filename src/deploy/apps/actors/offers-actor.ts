@@ -1,7 +1,8 @@
 /**
- * One round of offers: hands each assigned text that its app has not taken to the verifier, and stores the answer. A new
- * app is created here. An app that exists takes its new definition in its own time (`assigned-change.ts`).
- * The verified definitions are judged together at the end of the round, because a file may move between them.
+ * One round of offers: hands each assigned text that its app has not taken to the verifier, and stores the
+ * answer. A new app is created here. An app that exists takes its new definition in its own time
+ * (`assigned-change.ts`). The verified definitions are judged together at the end of the round, because a
+ * file may move between them.
  */
 
 import { callbackActor, whenStoreFails } from '../../../../actors/index.ts';
@@ -55,7 +56,10 @@ export function offerDefinitionsActor(needs: OffersNeeds & Needs<'reporter' | 'f
     const isVerified = ({ app, value }: AssignedText) => verified.get(app)?.signed?.value === value;
     /** The apps that remain in the current pass over the assignments. */
     let unseen: string[] = [];
-    /** The next assignment to verify. A round ends only after a full pass finds none due, so it covers payloads that arrive meanwhile. */
+    /**
+     * The next assignment to verify. A round ends only after a full pass finds none due, so it covers
+     * payloads that arrive meanwhile.
+     */
     const nextDue = (tried: readonly string[]): AssignedText | undefined => {
       const isDue = (one: OpenAssignment) =>
         !isVerified(one) && (one.is === 'offered' || isMoveDue(one, tried) || !asked.has(one.app));
@@ -120,8 +124,9 @@ function isOpen(one: Assignment): one is OpenAssignment {
 
 // g[impl signed.moved-files]
 /**
- * A refused app keeps the files of its present definition, so each refusal may lead to another. Of two rivals the first by name
- * wins. All answers are stored before an app is woken, because the app judges its definition again by the stored ones.
+ * A refused app keeps the files of its present definition, so each refusal may lead to another. Of two rivals
+ * the first by name wins. All answers are stored before an app is woken, because the app judges its
+ * definition again by the stored ones.
  */
 function takeTogether(
   round: Round,
@@ -227,7 +232,10 @@ function beginApp(round: Round, text: AssignedText, definition: AppDefinition): 
 }
 
 // g[impl signed.own-values]
-/** The values left from an earlier assignment of this app that its definition can use. A secret never becomes a plain value. */
+/**
+ * The values left from an earlier assignment of this app that its definition can use. A secret never becomes
+ * a plain value.
+ */
 function leftValuesFor(round: Round, definition: AppDefinition) {
   return round.assignments.leftValues(definition.name).flatMap(({ name, value, isSecret }) => {
     const param = definition.params.find((one) => one.name === name);

@@ -62,7 +62,10 @@ type RunNeeds = Needs<
 /** Operations that run at once on this node; more wait for their turn. */
 const operationsAtOnceMax = 32;
 
-/** A shutdown may terminate a command before it stops the node. So the result of a terminated command waits this long for the node's stop. */
+/**
+ * A shutdown may terminate a command before it stops the node. So the result of a terminated command waits
+ * this long for the node's stop.
+ */
 const ownStopWithinMs = 5_000;
 /** A quicker placing is not worth two reports. */
 const placingShownAfterMs = 10_000;
@@ -80,7 +83,10 @@ export function taskId(operation: number): string {
   return `op-${operation}`;
 }
 
-/** Before a change with `check` or `confirm`: waits for the app's turn, probes the link, and tells the app that the change begins. */
+/**
+ * Before a change with `check` or `confirm`: waits for the app's turn, probes the link, and tells the app
+ * that the change begins.
+ */
 export function prepareOperationActor({ ports, outcomes, pace, probes }: RunNeeds) {
   return callbackActor<OperationCancel, RunInput>(
     ({ input: { app, operation }, sendBack, receive, self, inbox }) => {
@@ -106,7 +112,8 @@ export function prepareOperationActor({ ports, outcomes, pace, probes }: RunNeed
         if (isOver) return;
         if (definition.confirm === undefined || operation.kind === 'install' || operation.isUndo) end(null);
         else if (!definition.confirm.link) begin(null);
-        // Reuse the earlier target: a change that a crash interrupted may be applied, so a new probe would give no baseline.
+        // Reuse the earlier target: a change that a crash interrupted may be applied, so a new probe would
+        // give no baseline.
         else if (phase.is === 'changing' && inherited !== null && isAbout(phase.change, row))
           begin(inherited);
         else {
@@ -146,7 +153,8 @@ export function runOperationActor(needs: RunNeeds) {
         if (failure !== null && serviceSteps.includes(failure.step))
           reading ??= needs.serviceLogs.read(row, inbox);
       };
-      // The leader keeps the first reason that it hears in a trial, so the end waits for the log. The steps do not.
+      // The leader keeps the first reason that it hears in a trial, so the end waits for the log. The steps
+      // do not.
       const end = (outcome: OperationOutcome) =>
         reading ? reading.after(() => tell(outcome)) : tell(outcome);
       const tell = (outcome: OperationOutcome) => {
@@ -204,7 +212,10 @@ export function runOperationActor(needs: RunNeeds) {
 }
 
 // g[impl apps.prepare-superseded]
-/** Whether a newer definition or a retry has come. A `prepare` may hang for an hour, and those of all other apps wait for it. */
+/**
+ * Whether a newer definition or a retry has come. A `prepare` may hang for an hour, and those of all other
+ * apps wait for it.
+ */
 function supersedes(
   { ports, asks, fetches }: RunNeeds,
   app: string,
@@ -218,7 +229,8 @@ function supersedes(
     if (row.isRetryDue === true) return true;
     const assignment = assignmentOf(ports.store.apps, row);
     if (fetches.holdsDefinition(row, assignment)) return false;
-    // The grove often takes a bad definition back while the undo is installing the good program, which must go on.
+    // The grove often takes a bad definition back while the undo is installing the good program, which must
+    // go on.
     if (assignment?.is === 'accepted')
       return !hasSameSignedContent(assignment.definition, targetDefinition(row));
     return assignment?.is === 'withdrawn' && !isRollingBack(row.phase);
@@ -335,7 +347,8 @@ function beginOperation(
       // g[impl actuation.held]
       // A shutdown ends the node and its commands at once, and the node may see the command end first.
       const isTerminated = outcome.signal === 'SIGTERM' || outcome.exitCode === terminatedExitCode;
-      // The shutdown may also have ended the flush, the helper or the process to signal, and systemd then refuses a restart.
+      // The shutdown may also have ended the flush, the helper or the process to signal, and systemd then
+      // refuses a restart.
       const mayBeShutdown = hasExitedWell
         ? outcome.failure !== null
         : isTerminated && (isRestartingNode() || isEndedEarly());
@@ -354,7 +367,8 @@ function beginOperation(
       task.stop();
     },
     // g[impl actuation.own-restart] g[impl actuation.exited]
-    // The node stops during a command that asked for its restart, or after one that has succeeded, so the command counts as done.
+    // The node stops during a command that asked for its restart, or after one that has succeeded, so the
+    // command counts as done.
     cancel: () => {
       endPlacing?.();
       const detail =
@@ -366,7 +380,10 @@ function beginOperation(
 }
 
 // g[impl fetch.wait]
-/** Reports a slow placing of a release's files as progress, so that `--wait` and a trial go on waiting. Returns how to end that report. */
+/**
+ * Reports a slow placing of a release's files as progress, so that `--wait` and a trial go on waiting.
+ * Returns how to end that report.
+ */
 function watchPlacing({ ports, fetches }: RunNeeds, row: AppRow, inbox: Inbox): (() => void) | undefined {
   const { name, sources } = row.definition;
   const isRelease = row.pendingRun === 'definition' || !row.hasGoodValues;

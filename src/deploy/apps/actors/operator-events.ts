@@ -1,4 +1,7 @@
-/** Creates the events about apps that operators receive. They name the cause of a change and contain no values. */
+/**
+ * Creates the events about apps that operators receive. They name the cause of a change and contain no
+ * values.
+ */
 // g[impl apps.events]
 
 import type { RequestActor } from '../../../node/protocol/types.ts';

@@ -1,6 +1,6 @@
 /**
- * The two actions with which an app's actor stores its phase, and `proposeStep` for other actors. No other file in `actors/` writes
- * a phase. `src/deploy/apps/machine/phase-machine.ts` explains the design.
+ * The two actions with which an app's actor stores its phase, and `proposeStep` for other actors. No other
+ * file in `actors/` writes a phase. `src/deploy/apps/machine/phase-machine.ts` explains the design.
  */
 
 import { type AnyActorRef, type EventObject, enqueueActions } from 'xstate';
@@ -29,7 +29,10 @@ export interface AppWrite {
   readonly row: AppRow;
   /** Null: the phase stays as it is, so the step needs no flush. */
   readonly next: PhaseChange | null;
-  /** Stored in the phase's transaction: `change` has new values and begins an operation, and `end` finishes an operation. */
+  /**
+   * Stored in the phase's transaction: `change` has new values and begins an operation, and `end` finishes an
+   * operation.
+   */
   readonly change?: Omit<AppChange, 'safety'>;
   readonly end?: Omit<Parameters<AppStore['finishOperation']>[0], 'safety'>;
   /** Why the app has to run next, although no value has changed. */
@@ -50,7 +53,10 @@ type NeedsOf = (system: AnyActorRef['system']) => { readonly apps: AppStore; rea
 /** A step has values and the output of commands, and the inspector shows events. */
 const proposals = new WeakMap<EventObject, Proposal>();
 
-/** Asks the app's actor to store a step. `answered` runs in a step of the proposer, in this turn of the event loop. */
+/**
+ * Asks the app's actor to store a step. `answered` runs in a step of the proposer, in this turn of the event
+ * loop.
+ */
 export function proposeStep(
   proposer: AnyActorRef,
   write: AppWrite,
@@ -157,7 +163,10 @@ export function writeFor(
   }
 }
 
-/** Writes a step, and returns the id of an operation that it began. Other files may call it only for an app without an actor. */
+/**
+ * Writes a step, and returns the id of an operation that it began. Other files may call it only for an app
+ * without an actor.
+ */
 export function storeApp(apps: AppStore, { row, next, change, end, runFor }: AppWrite): number | null {
   const app = row.definition.name;
   const phase = next === null ? {} : { safety: next };

@@ -1,13 +1,15 @@
 /**
- * What the probes of one probation have shown so far. After a change, the app's probes must pass for the time `for`, before the time
- * `within` ends. The notes are in memory, and a restart of the node begins the probation again. Three special cases need more than that rule:
+ * What the probes of one probation have shown so far. After a change, the app's probes must pass for the time
+ * `for`, before the time `within` ends. The notes are in memory, and a restart of the node begins the
+ * probation again. Three special cases need more than that rule:
  *
- * - A service answers a moment after its restart, so the first probe often fails. **Extra probes** then follow quickly, until the
- *   second regular probe is due.
- * - A service that dies every few seconds can pass each single probe. So the notes remember **the start of its unit**, and a probe that
- *   finds another start counts as failed.
- * - After new files have arrived, the old code may give the first answers. An `http` check without `for` then gets an **implied `for`**.
- *   The operator did not ask for that time, so a slow service that passes when `within` ends is confirmed too.
+ * - A service answers a moment after its restart, so the first probe often fails. **Extra probes** then
+ *   follow quickly, until the second regular probe is due.
+ * - A service that dies every few seconds can pass each single probe. So the notes remember **the start of
+ *   its unit**, and a probe that finds another start counts as failed.
+ * - After new files have arrived, the old code may give the first answers. An `http` check without `for` then
+ *   gets an **implied `for`**. The operator did not ask for that time, so a slow service that passes when
+ *   `within` ends is confirmed too.
  */
 
 import { backOffMs } from '../../../node/protocol/index.ts';
@@ -47,7 +49,10 @@ const probeSlackMs = 1_000;
 const extraProbationMsMax = 15 * 60_000;
 
 // g[impl change.repair]
-/** Each further try of a repair or an undo doubles its probation. Otherwise a service that recovers slowly would be restarted for ever. */
+/**
+ * Each further try of a repair or an undo doubles its probation. Otherwise a service that recovers slowly
+ * would be restarted for ever.
+ */
 export function beginProbation({ confirm }: AppDefinition, tries: number, nowMs: number): ProbationNotes {
   const withinMs = confirm?.within_ms ?? confirmSlackMsDefault;
   const probationMs = backOffMs(withinMs, Math.max(0, tries - 1), withinMs + extraProbationMsMax);
@@ -55,7 +60,10 @@ export function beginProbation({ confirm }: AppDefinition, tries: number, nowMs:
 }
 
 // g[impl change.probation] g[impl change.stale-code]
-/** Records a probe's result. Returns the pause before the next probe, or null once the probes have passed for long enough. */
+/**
+ * Records a probe's result. Returns the pause before the next probe, or null once the probes have passed for
+ * long enough.
+ */
 export function noteProbe(
   probation: ProbationNotes,
   confirm: AppConfirm | null,
@@ -79,7 +87,8 @@ export function noteProbe(
   probation.passingSinceMs ??= nowMs;
   const leftMs = probation.passingSinceMs + (confirm?.for_ms || implied.forMs) - nowMs;
   const pauseMs = leftMs > 0 ? Math.ceil(Math.min(leftMs, regularMs)) : null;
-  // An early answer of the old code must not confirm new code that hangs. So this pass counts only until the next probe is overdue.
+  // An early answer of the old code must not confirm new code that hangs. So this pass counts only until the
+  // next probe is overdue.
   const overdueMs = nowMs + (pauseMs ?? 0) + 2 * implied.slowestMs + probeSlackMs;
   probation.passesAtEnd = implied.forMs > 0 && overdueMs >= probation.endsMs;
   return pauseMs;
@@ -87,9 +96,10 @@ export function noteProbe(
 
 // g[impl change.restarted]
 /**
- * Records the start of the unit that a passing health check saw, and returns whether the unit has restarted during the probation.
- * The probe then counts as failed, and so do all later ones, because the notes keep the earlier start. Two restarts are excused: while
- * the service was still starting, and of a unit that another app restarts too. The new start is then recorded, and `for` begins again.
+ * Records the start of the unit that a passing health check saw, and returns whether the unit has restarted
+ * during the probation. The probe then counts as failed, and so do all later ones, because the notes keep the
+ * earlier start. Two restarts are excused: while the service was still starting, and of a unit that another
+ * app restarts too. The new start is then recorded, and `for` begins again.
  */
 export function noteUnitStart(
   probation: ProbationNotes,

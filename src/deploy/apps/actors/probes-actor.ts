@@ -1,4 +1,7 @@
-/** Takes the `probe` messages of all links: it makes the connections that peers ask for, and hands answers to the app that waits. */
+/**
+ * Takes the `probe` messages of all links: it makes the connections that peers ask for, and hands answers to
+ * the app that waits.
+ */
 
 import { callbackActor } from '../../../../actors/inbox.ts';
 import { sendFrom, wireOfLink } from '../../../../machines/index.ts';
@@ -18,7 +21,10 @@ export function probesActor({ probes, links }: Needs<'probes' | 'links', never>)
     const dialBackSlots = new Slots(dialBacksAtOnceMax);
     /** By link id: the requests that wait for the result of the running probe. */
     const unanswered = new Map<string, number[]>();
-    /** Dials only the remote address of the requesting link, so that a peer cannot direct this node at third parties. */
+    /**
+     * Dials only the remote address of the requesting link, so that a peer cannot direct this node at third
+     * parties.
+     */
     const dialBack = (link: Link) => {
       const answer = (reached: boolean): void => {
         for (const id of unanswered.get(link.id) ?? [])

@@ -17,7 +17,9 @@ import { recordRunActor } from './record-actor.ts';
 import { appRegistryActor } from './registry-actor.ts';
 import { recordStartActor } from './start-actor.ts';
 
-/** The actors that are replaced when an app is undone from the node's recovery file instead of its database. */
+/**
+ * The actors that are replaced when an app is undone from the node's recovery file instead of its database.
+ */
 export type UndoActors = {
   readonly [Name in
     | 'changeApp'
@@ -38,7 +40,10 @@ export function provideApps() {
   });
 }
 
-/** The three charts of an app. An app that is undone from the node's recovery file brings some actors of its own. */
+/**
+ * The three charts of an app. An app that is undone from the node's recovery file brings some actors of its
+ * own.
+ */
 export function provideApp({ checker = deployActor(checkerActor), ...ofWorker }: Partial<UndoActors> = {}) {
   const worker = workerMachine.provide({
     actors: {

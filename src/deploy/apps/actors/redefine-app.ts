@@ -1,6 +1,6 @@
 /**
- * Applies a new definition to an existing app: it keeps the matching values and mappings, and marks mappings that
- * have to take a value.
+ * Applies a new definition to an existing app: it keeps the matching values and mappings, and marks mappings
+ * that have to take a value.
  */
 
 import type { Refusal, RequestActor, Result } from '../../../node/protocol/types.ts';
@@ -61,7 +61,8 @@ export function redefineApp(
   const refusal =
     targetProblem(parts, definition, verified) ?? mappingsProblem(parts, mapped.length - unmapped.length);
   if (refusal !== null) return { ok: false, reason: refusal };
-  // Check a signed app's mappings again: a value may fit the new definition, and no operator is on site to map the param again.
+  // Check a signed app's mappings again: a value may fit the new definition, and no operator is on site to
+  // map the param again.
   const judgedAgain = (definition.signed === undefined ? [] : before.mappings).filter(
     ({ appParam }) => !unmapped.includes(appParam) && !pending.some((one) => one.appParam === appParam),
   );
@@ -100,7 +101,10 @@ export function redefineApp(
   };
 }
 
-/** Leaves out the values of followed params. The grove supplies them again, so they cannot make a signed definition unfit. */
+/**
+ * Leaves out the values of followed params. The grove supplies them again, so they cannot make a signed
+ * definition unfit.
+ */
 function withOwnValues(app: HeldApp, { follow }: AppDefinition): HeldApp {
   const followed = { ...app.definition.follow, ...follow };
   const values = Object.entries(app.values).map(([name, held]) => [
@@ -112,8 +116,9 @@ function withOwnValues(app: HeldApp, { follow }: AppDefinition): HeldApp {
 
 // g[impl change.last-good]
 /**
- * The values that an unconfirmed definition has dropped, for a definition that has their params again. A param of a signed app
- * that stops following a grove param also loses that param's value, so that old and new machines run the same.
+ * The values that an unconfirmed definition has dropped, for a definition that has their params again. A
+ * param of a signed app that stops following a grove param also loses that param's value, so that old and new
+ * machines run the same.
  */
 function droppedValues(
   parts: RedefineNeeds,

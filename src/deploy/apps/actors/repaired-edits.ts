@@ -1,6 +1,7 @@
 /**
- * Notes the hand edits that a run has overwritten, for the leader. A comparison finds most of them before the repair. An edit under a
- * hold may be overwritten by the next change without a comparison, so a run names what it has overwritten too.
+ * Notes the hand edits that a run has overwritten, for the leader. A comparison finds most of them before the
+ * repair. An edit under a hold may be overwritten by the next change without a comparison, so a run names
+ * what it has overwritten too.
  */
 import { declareNote, type GroveStore } from '../../../node/ports/index.ts';
 import { isRecentRepair, listedAppsMax, type Repair, type SomeFiles } from '../../../node/protocol/index.ts';
@@ -12,7 +13,10 @@ export const repairsNote = declareNote<readonly Repair[]>('repairs', []);
 export class RepairedEdits {
   /** By app: the edits that its next run will repair. */
   readonly #due = new Map<string, SomeFiles>();
-  /** The apps that have had all their files since this start. Until then, a missing file may have been lost at a boot. */
+  /**
+   * The apps that have had all their files since this start. Until then, a missing file may have been lost at
+   * a boot.
+   */
   readonly #whole = new Set<string>();
 
   compared(app: string, files: Comparison['files'], willRepair: boolean): void {

@@ -1,4 +1,7 @@
-/** Repairs what damage of the store has done to apps. It also runs while the apps wait: see `undoUnconfirmed` and `repairFollowedValues`. */
+/**
+ * Repairs what damage of the store has done to apps. It also runs while the apps wait: see `undoUnconfirmed`
+ * and `repairFollowedValues`.
+ */
 import { callbackActor, orWarning } from '../../../../actors/index.ts';
 import { logFailure } from '../../../../actors/log-failure.ts';
 import { actorFailure } from '../../../../machines/index.ts';
@@ -15,7 +18,8 @@ export function repairsActor(needs: UndoNeeds) {
     const stopUndoing = orWarning(log, 'unconfirmed changes could not be read', () => {}, undo);
     receive((event) => {
       if (!('error' in event && 'actorId' in event)) return;
-      // This actor's replacement starts a failed undo again. The undo's error is not passed on, because it may quote a secret.
+      // This actor's replacement starts a failed undo again. The undo's error is not passed on, because it
+      // may quote a secret.
       logFailure({ system }, actorFailure(String(event.actorId), event.error, true));
       throw new Error(`${event.actorId} failed`);
     });

@@ -1,6 +1,7 @@
 /**
- * Gives an undone app one more try when another app of the node has put the same value in force: a client fails with a new
- * password until its database has taken that password too. The try is noted durably, because the app may be busy with its undo.
+ * Gives an undone app one more try when another app of the node has put the same value in force: a client
+ * fails with a new password until its database has taken that password too. The try is noted durably, because
+ * the app may be busy with its undo.
  */
 import type { AnyActorRef } from 'xstate';
 import { sendFrom } from '../../../../machines/index.ts';

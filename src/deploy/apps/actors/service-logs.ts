@@ -1,7 +1,8 @@
 /**
- * What a service has logged during a change that failed. The error of a dying service is in the output of no step, so
- * `diagnose: true` reads the journal. A log can hold customers' data: only an excerpt is kept, in memory, and only with `tell_leader`.
- * A definition's own command is never run here: it knows no start time, so it would print old errors and old data.
+ * What a service has logged during a change that failed. The error of a dying service is in the output of no
+ * step, so `diagnose: true` reads the journal. A log can hold customers' data: only an excerpt is kept, in
+ * memory, and only with `tell_leader`. A definition's own command is never run here: it knows no start time,
+ * so it would print old errors and old data.
  */
 
 import type { Inbox } from '../../../../actors/inbox.ts';
@@ -58,7 +59,10 @@ export class ServiceLogs {
     else this.#notes.set(app, { ...note, id: `diagnose-${operation}` });
   }
 
-  /** Reads the log from the last change's restart until now. Undefined without a note, and where the definition does not allow that. */
+  /**
+   * Reads the log from the last change's restart until now. Undefined without a note, and where the
+   * definition does not allow that.
+   */
   read(row: AppRow, inbox: Inbox): LogReading | undefined {
     const { clock, changes } = this.#needs.ports;
     const { definition } = row;

@@ -55,7 +55,10 @@ export function recordStartActor(
   });
 }
 
-/** Whether the app needs recovery. `cut` is the interrupted operation; the store has already finished a plain one that succeeded. */
+/**
+ * Whether the app needs recovery. `cut` is the interrupted operation; the store has already finished a plain
+ * one that succeeded.
+ */
 export function isUnfinished({ phase, triedParams, lastError }: AppRow, cut: OperationRow | null): boolean {
   const isPlain = phase.is === 'settled' && triedParams.length === 0 && cut?.reason !== 'prepare';
   return !isPlain || (cut === null ? lastError !== null : cut.state !== 'succeeded');
@@ -74,7 +77,10 @@ function stepAtStart(apps: AppStore, row: AppRow, cut: OperationRow | null): Pha
 }
 
 // g[impl actuation.restart]
-/** An interrupted or failed operation waits for its back-off. Values that have not run yet start an operation at once. */
+/**
+ * An interrupted or failed operation waits for its back-off. Values that have not run yet start an operation
+ * at once.
+ */
 export function workAtStart(
   apps: AppStore,
   row: AppRow,
@@ -93,7 +99,10 @@ export function workAtStart(
   };
 }
 
-/** Whether the stored state needs a decision at the start, so that the app's worker goes on in the stored phase. */
+/**
+ * Whether the stored state needs a decision at the start, so that the app's worker goes on in the stored
+ * phase.
+ */
 export function needsDecision(row: AppRow): boolean {
   return (
     row.isRetryDue === true ||
@@ -107,8 +116,9 @@ export function needsDecision(row: AppRow): boolean {
 
 // g[impl change.upgrade]
 /**
- * For a node that is upgraded during a trial: version 0.2.0 took a tried value for a good one once its probation had passed.
- * The values that the app would have without the trial stand in as its last good ones. Null: it needs no such correction.
+ * For a node that is upgraded during a trial: version 0.2.0 took a tried value for a good one once its
+ * probation had passed. The values that the app would have without the trial stand in as its last good ones.
+ * Null: it needs no such correction.
  */
 function recoverUntried(
   needs: Needs<never, 'store' | 'secrets' | 'signer'>,

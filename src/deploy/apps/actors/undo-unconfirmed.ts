@@ -1,15 +1,18 @@
 /**
- * Undoes an unconfirmed change of a healed member from its recovery file, in the two cases where the apps actor cannot do it.
+ * Undoes an unconfirmed change of a healed member from its recovery file, in the two cases where the apps
+ * actor cannot do it.
  *
- * The version cannot arrive through a firewall that the change has closed, and the app's machine does not run without the version. And a
- * signed app that the grove withdraws before the app is back never gets a machine again. In both cases the change gets its usual time, and
- * is then undone. An app that does come back runs and judges the change again.
+ * The version cannot arrive through a firewall that the change has closed, and the app's machine does not run
+ * without the version. And a signed app that the grove withdraws before the app is back never gets a machine
+ * again. In both cases the change gets its usual time, and is then undone. An app that does come back runs
+ * and judges the change again.
  *
- * The undo uses the ordinary charts and rules, with the last good `prepare` and a probation. Only their actors
- * differ, because the app may have no row. They read the recovery file, and keep the app's facts in memory.
+ * The undo uses the ordinary charts and rules, with the last good `prepare` and a probation. Only their
+ * actors differ, because the app may have no row. They read the recovery file, and keep the app's facts in
+ * memory.
  *
- * What must always hold: only a change in the note `unconfirmedApps` is undone here. It leaves the note when it is undone, when the
- * app's machine takes over, and when the node leaves its grove.
+ * What must always hold: only a change in the note `unconfirmedApps` is undone here. It leaves the note when
+ * it is undone, when the app's machine takes over, and when the node leaves its grove.
  */
 
 import { type AnyActorRef, createActor } from 'xstate';
@@ -67,7 +70,10 @@ const freshSeed = {
 };
 const noRoutineChecks = { waitMs: null, lapseMs: null, isInDoubt: false };
 
-/** Starts an app's actor for each unconfirmed change, as a child of `parent`. Returns the function that stops them. */
+/**
+ * Starts an app's actor for each unconfirmed change, as a child of `parent`. Returns the function that stops
+ * them.
+ */
 export function undoUnconfirmed(needs: UndoNeeds, parent: AnyActorRef): () => void {
   const undos = (needs.ports.store.note(unconfirmedAppsNote) ?? []).flatMap((app) => {
     if (!app.unconfirmed) return [];
@@ -93,7 +99,8 @@ function situationOf(store: DeployStore, name: string, { link }: UnconfirmedChan
   if (!unconfirmedApps?.some((app) => app.name === name)) return 'over';
   if (rejoinRoute !== null) return link === null ? 'waits' : 'may-cut-off';
   const { apps, care } = store;
-  // `filesOfOthers` knows only apps with a row, so the undo waits until the helper has verified each new definition.
+  // `filesOfOthers` knows only apps with a row, so the undo waits until the helper has verified each new
+  // definition.
   const isVerifying = apps.assignments
     .all()
     .some(({ app, is }) => is === 'offered' && apps.app(app) === null);
@@ -122,7 +129,10 @@ function actorsOnRecoveryFile(
   let isWaitDue = true;
   let isWithdrawn = false;
   let withdrawnFailures = 0;
-  /** Set when the change leaves `unconfirmedApps`. That precedes the probation, or an undo that reboots would repeat at every start. */
+  /**
+   * Set when the change leaves `unconfirmedApps`. That precedes the probation, or an undo that reboots would
+   * repeat at every start.
+   */
   let isPutBack = false;
 
   function situationNow(): ReturnType<typeof situationOf> {
@@ -158,8 +168,8 @@ function actorsOnRecoveryFile(
   }
 
   /**
-   * Resets the app's stored phase, and for a `prepare` its prepared mark, which the run invalidates. Returns the function that
-   * starts the run.
+   * Resets the app's stored phase, and for a `prepare` its prepared mark, which the run invalidates. Returns
+   * the function that starts the run.
    */
   function beforeRun(run: AppRunKind): (handler: ChangeHandler) => RunningTask {
     const row = store.apps.app(name);
@@ -277,7 +287,9 @@ function actorsOnRecoveryFile(
   };
 }
 
-/** Builds `AppFacts` from the node's recovery file, with the last good definition as the current definition. */
+/**
+ * Builds `AppFacts` from the node's recovery file, with the last good definition as the current definition.
+ */
 function factsOf(
   { apps }: DeployStore,
   app: RecordedApp,
@@ -306,7 +318,10 @@ function failureOf({ failure, exitCode }: ChangeOutcome) {
   return failure && { ...failure, exitCode };
 }
 
-/** The app's last good values. Null if the recovery file lacks any of them; the undo then restores the files from the journal. */
+/**
+ * The app's last good values. Null if the recovery file lacks any of them; the undo then restores the files
+ * from the journal.
+ */
 function goodValues(
   { ports }: UndoNeeds,
   app: RecordedApp,

@@ -1,6 +1,6 @@
 /**
- * The abort of a trial brings back the grove's state from before it, which this machine may have undone. So for the time of a trial,
- * the last good copy has the digest of that state and the cause of its undo.
+ * The abort of a trial brings back the grove's state from before it, which this machine may have undone. So
+ * for the time of a trial, the last good copy has the digest of that state and the cause of its undo.
  */
 
 import { utf8Bytes } from '../../../node/protocol/index.ts';
@@ -36,7 +36,8 @@ export function undoneBeforeTrial(needs: UndoneNeeds, row: AppRow): LastGoodCopy
   if (!cause.isFinal && (isTemporary(cause) || cause.isTransient)) return undefined;
   const digest = digestOf(readApp(needs, row));
   if (!hasSecrets(row)) return { digest, cause };
-  // A plain digest would let a reader of the database test guesses of a secret. The app's own values report a key that fails.
+  // A plain digest would let a reader of the database test guesses of a secret. The app's own values report a
+  // key that fails.
   const sealed = needs.ports.secrets.seal(digest, placeOf(row));
   return sealed.ok ? { digest: sealed.value, cause } : undefined;
 }

@@ -1,4 +1,7 @@
-/** Tells from the node's history of payloads which waiting values of the grove must not wait for an app's `spread`. */
+/**
+ * Tells from the node's history of payloads which waiting values of the grove must not wait for an app's
+ * `spread`.
+ */
 
 import { storedVersions } from '../../../../actors/payloads/last-listing.ts';
 import { paramOfApp, parseTimestamp, payloadView } from '../../../node/protocol/index.ts';
@@ -11,7 +14,10 @@ import type { BegunChange } from './redefine-app.ts';
 
 type HistoryNeeds = Needs<never, 'store' | 'signer'>;
 
-/** Whether a waiting value came with the node's first payload, or is a secret whose key had to follow that payload. */
+/**
+ * Whether a waiting value came with the node's first payload, or is a secret whose key had to follow that
+ * payload.
+ */
 export function areFirstValues({ ports }: HistoryNeeds, { held, waiting }: BegunChange): boolean {
   return waiting.some(({ appParam, appliedSeq, pendingSeq, misfit }) =>
     appliedSeq === null
@@ -24,9 +30,9 @@ export function areFirstValues({ ports }: HistoryNeeds, { held, waiting }: Begun
 /**
  * Whether the newest waiting version only rolls the app's values back, as `undo` and `revert` do.
  *
- * A payload has no mark for an undo, so the member compares values. A flag that an operator turns on and later off looks
- * like an undo, but must not restart a whole fleet at once. So a change counts as a rollback only within twice the app's
- * `spread`.
+ * A payload has no mark for an undo, so the member compares values. A flag that an operator turns on and
+ * later off looks like an undo, but must not restart a whole fleet at once. So a change counts as a rollback
+ * only within twice the app's `spread`.
  */
 export function takesChangeBack(
   { ports }: HistoryNeeds,
@@ -53,7 +59,10 @@ export function takesChangeBack(
 const versionsLookedMax = 16;
 
 // g[impl change.spread]
-/** Like `takesChangeBack`, for a signed definition: whether the member had this definition within twice the app's `spread`. */
+/**
+ * Like `takesChangeBack`, for a signed definition: whether the member had this definition within twice the
+ * app's `spread`.
+ */
 export function takesDefinitionBack(
   { ports }: HistoryNeeds,
   { name, signed, spread_ms = 0 }: AppDefinition,

@@ -1,4 +1,7 @@
-/** What an app's maintenance window means for one decision. `src/deploy/apps/rules/windows/window-gate.ts` has the rule. */
+/**
+ * What an app's maintenance window means for one decision. `src/deploy/apps/rules/windows/window-gate.ts` has
+ * the rule.
+ */
 
 import { healingNote } from '../../../node/ports/index.ts';
 import type { Needs } from '../../actors/resources.ts';
@@ -23,7 +26,9 @@ export interface ChangeWindow {
   readonly isSkipped?: boolean;
 }
 
-/** Null for an app without a window. `begun` and `trigger` must include all pending changes from the grove. */
+/**
+ * Null for an app without a window. `begun` and `trigger` must include all pending changes from the grove.
+ */
 export function windowOf(
   parts: WindowNeeds,
   row: AppRow,
@@ -45,8 +50,9 @@ export function windowOf(
   const healing = parts.ports.store.note(healingNote);
   const restore = parts.ports.store.note(restoreNote);
   const windowWaits = parts.ports.store.note(windowWaitsNote);
-  // The first values from the grove skip the window, even if the app ran with its defaults before the join. A revived app also
-  // lacks a history, but its values are not the first, so it waits, also after the notice of its healing is dismissed.
+  // The first values from the grove skip the window, even if the app ran with its defaults before the join. A
+  // revived app also lacks a history, but its values are not the first, so it waits, also after the notice of
+  // its healing is dismissed.
   if (
     healing == null &&
     restore?.hasRecord !== true &&
@@ -64,7 +70,10 @@ export function windowOf(
 }
 
 // g[impl window.restored]
-/** A restore without a recovery file has put the service back to its backup, so what the service may have run since must not wait for a window again. */
+/**
+ * A restore without a recovery file has put the service back to its backup, so what the service may have run
+ * since must not wait for a window again.
+ */
 function mayHaveRun({ ports: { store }, windows }: WindowNeeds, row: AppRow, trigger: Trigger): boolean {
   const app = row.definition.name;
   const assignment = trigger.bringsDefinition ? store.apps.assignments.of(app) : null;
@@ -86,7 +95,10 @@ function mayHaveRun({ ports: { store }, windows }: WindowNeeds, row: AppRow, tri
     .some((seq) => windows.absence.mayHaveRun(seq, () => windows.firstOpeningMs(app)));
 }
 
-/** The change without the values that wait for the window. A mapping that an operator adds on site still gets its first value. */
+/**
+ * The change without the values that wait for the window. A mapping that an operator adds on site still gets
+ * its first value.
+ */
 export function behindGate(begun: BegunChange): BegunChange {
   const taken = (begun.redefinition?.mapped ?? []).map(({ appParam }) => appParam);
   return { ...begun, waiting: begun.waiting.filter(({ appParam }) => taken.includes(appParam)) };
@@ -100,7 +112,10 @@ export function spreadMsMax({ ports }: WindowNeeds, window: ChangeWindow | null)
     : undefined;
 }
 
-/** Begins, continues or ends the app's wait. Returns the events of its beginning. `leavesNews`: a later decision judges the grove's news. */
+/**
+ * Begins, continues or ends the app's wait. Returns the events of its beginning. `leavesNews`: a later
+ * decision judges the grove's news.
+ */
 export function noteWindow(
   { ports, pace, windows }: WindowNeeds,
   app: string,

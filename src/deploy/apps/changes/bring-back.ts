@@ -206,7 +206,8 @@ function undoneEntry(plan: Plan, failure: ChangeFailure | null, isServiceBack: b
   return {
     ...entry,
     phase: 'undone',
-    // A later repair goes by the manifests, and must not touch what the service has since put in place of an undone copy.
+    // A later repair goes by the manifests, and must not touch what the service has since put in place of an
+    // undone copy.
     ...(hasGoodCopies(plan) && {
       earlier: entry.earlier.filter((file) => (file.content === null ? !file.isCopy : isRendered(file))),
     }),

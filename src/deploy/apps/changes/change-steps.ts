@@ -82,8 +82,8 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
 }
 
 /**
- * Files in the journal come back as they were, so a wrong template is undone like a wrong value. A failing check
- * leaves them in place: the files that they replace are known to be bad.
+ * Files in the journal come back as they were, so a wrong template is undone like a wrong value. A failing
+ * check leaves them in place: the files that they replace are known to be bad.
  */
 export function* undo(run: TaskRun, request: UndoRequest): Ending {
   if (request.skipsSteps === true) return yield* skipSteps(run);
@@ -190,7 +190,10 @@ function* compareRendered(
   return { target: render.target, isKnown: isWritten(request.known), outcome };
 }
 
-/** The template file of an earlier definition may be gone: root's `apps apply` deletes the copies that it has replaced. */
+/**
+ * The template file of an earlier definition may be gone: root's `apps apply` deletes the copies that it has
+ * replaced.
+ */
 function* compareWithJournal(
   run: TaskRun,
   request: RenderRequest,

@@ -83,8 +83,8 @@ export function isAnyStepDue(
 }
 
 /**
- * Ends the bad release's process although `on_change` has failed with the last good files. Returns whether that is done, so that later
- * tries leave the service alone.
+ * Ends the bad release's process although `on_change` has failed with the last good files. Returns whether
+ * that is done, so that later tries leave the service alone.
  */
 export function* bringServiceBack(
   run: TaskRun,
@@ -93,7 +93,8 @@ export function* bringServiceBack(
   open: JournalEntry | null,
 ): Steps<boolean> {
   if (failure?.step !== 'on_change' || run.stopped('undo') !== null) return false;
-  // A service that never got the change works, and the cause that fails `on_change` may keep it from starting again.
+  // A service that never got the change works, and the cause that fails `on_change` may keep it from starting
+  // again.
   const isUntold = open?.untoldStart !== undefined && open.untoldStart === (yield* serviceStart(run));
   // A unit that has crashed keeps its invocation.
   if (isUntold && (yield* run.unit(false)) !== 'stopped') return true;
@@ -102,7 +103,10 @@ export function* bringServiceBack(
   return untold === null;
 }
 
-/** The invocation of the app's unit; undefined when that is unknown. Empty for an app without a unit, where the journal alone decides. */
+/**
+ * The invocation of the app's unit; undefined when that is unknown. Empty for an app without a unit, where
+ * the journal alone decides.
+ */
 export function* serviceStart(run: TaskRun): Steps<string | undefined> {
   return run.definition.restart === null ? '' : ((yield* run.invocation()) ?? undefined);
 }

@@ -22,7 +22,9 @@ export function differenceOfCopy(
   return uid === found.uid && gid === found.gid ? null : 'owner or group';
 }
 
-/** The file mode that the seal records. FAT ignores `chmod`, so there it can differ from the requested mode. */
+/**
+ * The file mode that the seal records. FAT ignores `chmod`, so there it can differ from the requested mode.
+ */
 export function modeInSeal(seal: string | undefined): number | undefined {
   const mode = seal?.split(' ')[4];
   return mode === undefined ? undefined : Number(mode) & 0o7777;

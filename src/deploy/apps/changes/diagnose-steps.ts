@@ -58,12 +58,14 @@ const idFields = ['_SYSTEMD_INVOCATION_ID', 'INVOCATION_ID'];
 
 // g[impl report.service-log]
 /**
- * What a service has logged since a change restarted it. The unit's journal also has the lines of the replaced process, which serves
- * customers until it has stopped. systemd marks each line with the id of the start that it belongs to, so the change notes the id that
- * it replaces. No line with that id is ever printed, and without a note nothing is.
+ * What a service has logged since a change restarted it. The unit's journal also has the lines of the
+ * replaced process, which serves customers until it has stopped. systemd marks each line with the id of the
+ * start that it belongs to, so the change notes the id that it replaces. No line with that id is ever
+ * printed, and without a note nothing is.
  *
- * That filter is a best effort, because journald gives a line the id that the unit has when journald reads the line. On a busy machine,
- * the last line of the replaced process gets the new id. So the lines of the replaced main process are also dropped by its process id.
+ * That filter is a best effort, because journald gives a line the id that the unit has when journald reads
+ * the line. On a busy machine, the last line of the replaced process gets the new id. So the lines of the
+ * replaced main process are also dropped by its process id.
  */
 function* printJournal(run: TaskRun, request: DiagnoseRequest): Steps<null> {
   const { sinceMs, untilMs, replacedId, replacedPid } = request;

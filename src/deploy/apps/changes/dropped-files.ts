@@ -1,11 +1,12 @@
 /**
  * The files that a signed app has written, and that its definition no longer has.
  *
- * Nobody is on site to delete such a file, and it may grant access. But it may also be a file of the distribution that the app
- * only replaced, or hold somebody's edit. So a ledger notes for each written file whether a signed app created it, and a digest
- * of its content. A dropped file is deleted only if it was created and is unchanged. Every other one stays and is named, so
- * an entry that is lost or out of date never costs a file. Files that moved to another app or match `keep` are not dropped.
- * A dropped copy that blocks the path of a new file is always deleted, and the site's content in it is set aside.
+ * Nobody is on site to delete such a file, and it may grant access. But it may also be a file of the
+ * distribution that the app only replaced, or hold somebody's edit. So a ledger notes for each written file
+ * whether a signed app created it, and a digest of its content. A dropped file is deleted only if it was
+ * created and is unchanged. Every other one stays and is named, so an entry that is lost or out of date never
+ * costs a file. Files that moved to another app or match `keep` are not dropped. A dropped copy that blocks
+ * the path of a new file is always deleted, and the site's content in it is set aside.
  */
 import type {
   ActionOutcome,
@@ -26,7 +27,10 @@ import { outcomeOf, type Steps, type TaskRun } from './task-run.ts';
 
 /** The seal of a file that the node has deleted: its absence is no drift. */
 export const takenAway = 'taken away';
-/** The `madeFrom` of a file that somebody else wrote and an undo restored. The mark keeps the node from taking the file for its own. */
+/**
+ * The `madeFrom` of a file that somebody else wrote and an undo restored. The mark keeps the node from taking
+ * the file for its own.
+ */
 export const putBackForOthers = 'put back';
 
 export interface RemovableFile {
@@ -43,7 +47,10 @@ interface DroppedFiles {
 }
 
 // g[impl signed.dropped-files]
-/** The dropped files that are still on the disk. A comparison passes `mayNote`: only the ledger then changes, and only while `mayNote` returns true. */
+/**
+ * The dropped files that are still on the disk. A comparison passes `mayNote`: only the ledger then changes,
+ * and only while `mayNote` returns true.
+ */
 export function* droppedFiles(run: TaskRun, mayNote?: () => boolean): Steps<DroppedFiles> {
   const own = new Set(run.targets);
   // Without its manifest, every file below a directory may be the app's.
@@ -124,7 +131,10 @@ export interface Origin {
   readonly seal?: string;
 }
 
-/** Ask before the file is written. A file that a signed app created stays a created one when it moves to another. */
+/**
+ * Ask before the file is written. A file that a signed app created stays a created one when it moves to
+ * another.
+ */
 export function* originOf(run: TaskRun, target: string, isCopy?: boolean): Steps<Origin> {
   if (run.definition.signed === undefined) return { isCreated: false };
   const own = run.ledger.entryOf(target);
@@ -196,13 +206,18 @@ export function noteDeleted(run: TaskRun, target: string): void {
   run.ledger.note(target, null);
 }
 
-/** The file has somebody else's content again, so the app has left nothing in it. A created file is still the app's, with an edit. */
+/**
+ * The file has somebody else's content again, so the app has left nothing in it. A created file is still the
+ * app's, with an edit.
+ */
 export function notePutBack(run: TaskRun, target: string): void {
   const entry = run.ledger.entryOf(target);
   run.ledger.note(target, entry?.isCreated === true ? { ...entry, digest: null } : null);
 }
 
-/** Files from before the ledger, of a local app or of version 0.3.0. Their seals do not say who created them. */
+/**
+ * Files from before the ledger, of a local app or of version 0.3.0. Their seals do not say who created them.
+ */
 function unlisted(run: TaskRun): readonly LedgerFile[] {
   const listed = run.ledger.entries;
   if (listed === undefined) return [];

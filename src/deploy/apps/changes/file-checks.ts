@@ -1,15 +1,17 @@
 /**
  * When the checks of an app's files run, and when their refusal counts.
  *
- * A file's check runs before any file is replaced, so that a bad file is never in place. But the node cannot tell which files a command
- * reads: `nginx -t` ignores the candidate, and a candidate may include another file of the app. Such a check passes a broken file,
- * and then refuses the change that fixes it.
+ * A file's check runs before any file is replaced, so that a bad file is never in place. But the node cannot
+ * tell which files a command reads: `nginx -t` ignores the candidate, and a candidate may include another
+ * file of the app. Such a check passes a broken file, and then refuses the change that fixes it.
  *
- * So a refusal gets a control run, with the file and the values in force. If the control run passes, the candidate is at fault, and the
- * refusal counts. Otherwise the disk may be at fault, and the check runs again later in the change: `Recheck` says when.
+ * So a refusal gets a control run, with the file and the values in force. If the control run passes, the
+ * candidate is at fault, and the refusal counts. Otherwise the disk may be at fault, and the check runs again
+ * later in the change: `Recheck` says when.
  *
- * What must always hold: no command of the app runs before each check has passed the new files, and a broken file on the disk never
- * blocks its repair. A check is given only text that the app has rendered, because it may execute `{{file}}` as root.
+ * What must always hold: no command of the app runs before each check has passed the new files, and a broken
+ * file on the disk never blocks its repair. A check is given only text that the app has rendered, because it
+ * may execute `{{file}}` as root.
  */
 
 import type { AppContent, ChangeFailure, JournalEntry } from '../../ports.ts';
@@ -20,8 +22,9 @@ import { withStaged } from './source-store.ts';
 import { type Ending, failureOf, outcomeOf, type QuietCheck, type Steps, type TaskRun } from './task-run.ts';
 
 /**
- * `inPlace`: when all new files are in place, because the check may read the broken file that the candidate replaces.
- * `afterOthers`: when the other files are in place. The refused file itself is written only after it has passed.
+ * `inPlace`: when all new files are in place, because the check may read the broken file that the candidate
+ * replaces. `afterOthers`: when the other files are in place. The refused file itself is written only after
+ * it has passed.
  */
 type Recheck = 'inPlace' | 'afterOthers';
 
@@ -98,13 +101,18 @@ function* whenToRecheck(run: TaskRun, draft: Drafted, change: CheckedChange): St
   return mayFixOthers ? 'afterOthers' : null;
 }
 
-/** A deleted file counts if its absence can fail the check: the check reads only the disk, or another file of the app may include it. */
+/**
+ * A deleted file counts if its absence can fail the check: the check reads only the disk, or another file of
+ * the app may include it.
+ */
 function hasHadFile(run: TaskRun, draft: Drafted): boolean {
   const hasFiles = run.definition.render.some(({ target }) => isWritten(run.known(target)));
   return run.known(draft.render.target) !== null && (hasFiles || !namesCandidate(draft));
 }
 
-/** Runs the check with the earlier values and the earlier file. An empty file stands in for an unknown one. */
+/**
+ * Runs the check with the earlier values and the earlier file. An empty file stands in for an unknown one.
+ */
 function* controlRun(run: TaskRun, draft: Drafted, { news, open }: CheckedChange): Steps<QuietCheck> {
   const earlier = news.changes.map(({ name, old_value }) => [name, old_value]);
   const values: AppValues = { ...news.values, ...Object.fromEntries(earlier) };

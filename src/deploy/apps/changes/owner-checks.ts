@@ -37,7 +37,10 @@ export function refuseFormerOwners(run: TaskRun, { isConfirmed }: ChangeRequest)
   return null;
 }
 
-/** A target that has stayed root's may have directories of another definition's `owner`, who gets every file in them. */
+/**
+ * A target that has stayed root's may have directories of another definition's `owner`, who gets every file
+ * in them.
+ */
 export function formerOwnerAbove(run: TaskRun, copy: Pick<Copy, 'render' | 'target'>) {
   for (const { target, owner, uid } of run.formerOwners) {
     if (owner === copy.render.owner || !copy.target.startsWith(target)) continue;

@@ -1,9 +1,10 @@
 /**
  * An app's packages through a change, its undo and a repair.
  *
- * Before apt changes anything, the app's note gets the earlier version of each package in apt's plan. The note is closed when the change
- * is confirmed. An undo compares it with dpkg's database, so it can be repeated after a power cut. It comes after the undo of the files,
- * because a bad file may have cut the machine off from its mirror.
+ * Before apt changes anything, the app's note gets the earlier version of each package in apt's plan. The
+ * note is closed when the change is confirmed. An undo compares it with dpkg's database, so it can be
+ * repeated after a power cut. It comes after the undo of the files, because a bad file may have cut the
+ * machine off from its mirror.
  *
  * What must always hold: no undo removes a package that works, or one that the machine had before the change.
  */
@@ -62,10 +63,11 @@ export function* forgetPackages(run: TaskRun): Ending {
 /**
  * Takes back what the unconfirmed change in the app's note has done with apt, as far as apt can.
  *
- * A mirror may have dropped an earlier version, and no retry would bring it back. So the tries to restore a package ignore their
- * failures, and at the end dpkg's database says what is left. That goes into `run.notUndone`, and the change stays in the note for a
- * later undo. With nothing left, the change is closed. apt fails the undo only in `installGood`, which installs the packages of the
- * last good definition. That also restores the `carried` packages: they came as files, so no mirror is asked for them.
+ * A mirror may have dropped an earlier version, and no retry would bring it back. So the tries to restore a
+ * package ignore their failures, and at the end dpkg's database says what is left. That goes into
+ * `run.notUndone`, and the change stays in the note for a later undo. With nothing left, the change is
+ * closed. apt fails the undo only in `installGood`, which installs the packages of the last good definition.
+ * That also restores the `carried` packages: they came as files, so no mirror is asked for them.
  */
 function* undoPackages(run: TaskRun, carried: readonly string[] = [], installGood?: () => Ending): Ending {
   const { change } = readNote(run);
@@ -90,15 +92,18 @@ function* undoPackages(run: TaskRun, carried: readonly string[] = [], installGoo
   return null;
 }
 
-/** Removes the change's broken new packages, and installs the earlier versions of the others that `isDue` names. */
+/**
+ * Removes the change's broken new packages, and installs the earlier versions of the others that `isDue`
+ * names.
+ */
 function* bringBack(run: TaskRun, change: PackageChange): Steps<void> {
   yield* removeBroken(run, change);
   const altered = (yield* alteredIn(run, change)).filter(({ version }) => version !== null);
   const due = altered.filter((one) => isDue(one, change));
   const present = altered.filter((one) => !isAbsent(one.now) || due.includes(one));
   const pinned = (some: readonly Altered[]) => some.map(({ name, version }) => `${name}=${version}`);
-  // A package may need its libraries at its own version, or at their earlier versions. Finally try each package
-  // alone, so that an unavailable version blocks no other package.
+  // A package may need its libraries at its own version, or at their earlier versions. Finally try each
+  // package alone, so that an unavailable version blocks no other package.
   const tries = [
     pinned(due),
     pinned(present.filter(({ version }) => due.some((one) => one.version === version))),
@@ -184,9 +189,9 @@ export function* afterUndoSteps(run: TaskRun, hasGoodState: boolean, isAfterFail
 /**
  * What comes before an app's packages: `repositories` and `debconf`.
  *
- * One bad source stops apt for the whole machine. So all repositories of an app are one file, with their keys inside, and a new text stays
- * only if apt can use it. The app's note has the last such text, so an untested text is recognised after a power cut.
- * `isChange`: an undo may have to bring the earlier list back.
+ * One bad source stops apt for the whole machine. So all repositories of an app are one file, with their keys
+ * inside, and a new text stays only if apt can use it. The app's note has the last such text, so an untested
+ * text is recognised after a power cut. `isChange`: an undo may have to bring the earlier list back.
  */
 function* addRepositories(run: TaskRun, isChange: boolean): Ending {
   const text = yield* wantedList(run);
@@ -242,7 +247,10 @@ function* wantedList(run: TaskRun): Steps<string | undefined | Problem> {
     : sourceListText(run.app, repositories, asked.output);
 }
 
-/** apt reads the list together with the machine's own, and fetches from it alone: another source that is down must not fail this one. */
+/**
+ * apt reads the list together with the machine's own, and fetches from it alone: another source that is down
+ * must not fail this one.
+ */
 function* tryList(run: TaskRun, path: string): Steps<Problem | null> {
   const unread = yield* resolveConflicts(run);
   if (unread !== null) return unread;

@@ -1,6 +1,6 @@
 /**
- * Reads and writes an app's `PackageNote`. The note is separate from the journal, which starts only when a change
- * writes its first file.
+ * Reads and writes an app's `PackageNote`. The note is separate from the journal, which starts only when a
+ * change writes its first file.
  */
 import type { ChangeFailure, PackageChange, PackageNote } from '../../ports.ts';
 import { failureOf, type TaskRun } from './task-run.ts';

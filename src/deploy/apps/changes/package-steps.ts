@@ -1,9 +1,10 @@
 /**
  * Installs an app's `packages` with apt, on a machine that nobody attends.
  *
- * apt's exit code proves little: it is 0 after skipping a package, and 100 when an unrelated one is broken. So dpkg's database says
- * which packages need work, and afterwards whether apt succeeded. Every attempt begins by reading that database,
- * so the same steps serve after a wait for a lock, with fresh lists, and after a power cut.
+ * apt's exit code proves little: it is 0 after skipping a package, and 100 when an unrelated one is broken.
+ * So dpkg's database says which packages need work, and afterwards whether apt succeeded. Every attempt
+ * begins by reading that database, so the same steps serve after a wait for a lock, with fresh lists, and
+ * after a power cut.
  */
 
 import { printable } from '../../../node/protocol/index.ts';
@@ -61,11 +62,16 @@ const installOptions = [
   // Otherwise an unknown name with a dot or a plus is read as a regular expression.
   'APT::Cmd::Pattern-Only=true',
 ].flatMap((option) => ['-o', option]);
-/** A failed script or a failed unpacking. dpkg's other errors follow from one of these, or from a power cut. */
+/**
+ * A failed script or a failed unpacking. dpkg's other errors follow from one of these, or from a power cut.
+ */
 const faultPattern =
   /^dpkg: error processing (?:archive .*|package ([^\s:]+).*(?=\n .*subprocess))\n (?!.*Terminated).*/gm;
 
-/** Gives `use` the app's list. A carried package counts as `name=version`, and its file exists until `use` ends. */
+/**
+ * Gives `use` the app's list. A carried package counts as `name=version`, and its file exists until `use`
+ * ends.
+ */
 export function* withListed(run: TaskRun, use: (listed: readonly Listed[]) => Ending): Ending {
   const entries = [...new Set(run.definition.packages)];
   const named = entries.filter((entry) => !isCarriedPackage(entry)).map(readPackage);
@@ -107,7 +113,10 @@ export function* installListed(run: TaskRun, listed: readonly Listed[], isChange
 }
 
 // g[impl copies.packages]
-/** A new build of a carried package may have the same version, so the app's record says which file was installed. */
+/**
+ * A new build of a carried package may have the same version, so the app's record says which file was
+ * installed.
+ */
 function* installBuilds(job: Installation, listed: readonly Listed[]): Ending {
   const { run } = job;
   const carried = listed.flatMap(({ source, ...one }) => (source === undefined ? [] : { ...one, source }));
@@ -255,7 +264,8 @@ function* install(job: Installation, due: readonly WantedPackage[], further: rea
     (yield* simulate()) ?? (yield* act(run, command('--download-only'))) ?? notePlan(job, planned);
   if (obstacle !== null) return obstacle;
   if (!due.some(({ isRemoval }) => isRemoval)) return yield* runDpkg(job, command('--no-remove'));
-  // `--no-remove` would forbid the named removal too, and the machine may have changed during a long download.
+  // `--no-remove` would forbid the named removal too, and the machine may have changed during a long
+  // download.
   return (yield* simulate()) ?? (yield* runDpkg(job, command()));
 }
 
@@ -276,7 +286,9 @@ function notePlan({ run, wanted, isChange }: Installation, plan: string): Obstac
   return failure && { kind: 'final', message: failure.message };
 }
 
-/** Runs a program that unpacks or configures. A package that was broken before the change is not its fault. */
+/**
+ * Runs a program that unpacks or configures. A package that was broken before the change is not its fault.
+ */
 function* runDpkg(job: Installation, command: readonly string[]): Attempt {
   const { run, isChange } = job;
   const obstacle = yield* act(run, command);

@@ -1,7 +1,8 @@
 /**
- * The symbolic links that sources have placed. Such a link may lead anywhere, so no path goes through it: a path below it counts as
- * missing, and cannot be written. The ledgers tell these links from the machine's own, which are followed. A link is listed before its
- * creation, and stays listed while it exists, even after the app has dropped the link or was removed.
+ * The symbolic links that sources have placed. Such a link may lead anywhere, so no path goes through it: a
+ * path below it counts as missing, and cannot be written. The ledgers tell these links from the machine's
+ * own, which are followed. A link is listed before its creation, and stays listed while it exists, even after
+ * the app has dropped the link or was removed.
  */
 import type { ActionOutcome, EarlierFile } from '../../ports.ts';
 import { directoryOf, isSamePlace } from '../rules/index.ts';

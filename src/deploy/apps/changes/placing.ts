@@ -1,4 +1,7 @@
-/** Writes, deletes and restores the files of a change, and notes each in the ledger. When a step returns, its work is on the disk. */
+/**
+ * Writes, deletes and restores the files of a change, and notes each in the ledger. When a step returns, its
+ * work is on the disk.
+ */
 
 import { withFile } from '../../../node/protocol/index.ts';
 import { blocksOfFile } from '../../files/rules/manifest.ts';
@@ -67,7 +70,10 @@ export function* placeAll(run: TaskRun, drafts: readonly Drafted[]): Ending {
 }
 
 // g[impl copies.keep]
-/** Places what no undo takes away: the target of a source without files, and the kept files that no release has brought before. */
+/**
+ * Places what no undo takes away: the target of a source without files, and the kept files that no release
+ * has brought before.
+ */
 export function* placeKept(run: TaskRun): Ending {
   const makeDirectories = directoryMaker(run);
   for (const { target } of run.definition.render) {
@@ -94,7 +100,10 @@ export function* placeKept(run: TaskRun): Ending {
   return yield* flush(run);
 }
 
-/** Clears the ledger's `keep` marks, so that a removed app that is assigned again places its missing kept files again. */
+/**
+ * Clears the ledger's `keep` marks, so that a removed app that is assigned again places its missing kept
+ * files again.
+ */
 export function forgetKept(run: TaskRun): void {
   const { ledger } = run.parts;
   run.withNotes(() => {
@@ -203,7 +212,8 @@ function* place(
   const isCopy = file.isCopy === true || isCopyAt(run, target) || (content !== null && 'blocks' in content);
   const { isCreated, seal } = yield* originOf(run, target, isCopy);
   const own = run.known(target);
-  // Content of the site that an undo restored still belongs to the site. Clear the seal, so that the content is set aside again.
+  // Content of the site that an undo restored still belongs to the site. Clear the seal, so that the content
+  // is set aside again.
   const written = isCopy && own?.madeFrom === putBackForOthers ? { ...own, seal: '' } : own;
   const known = seal === undefined ? written : { target, madeFrom, ...own, seal };
   const entry = run.definition.render.find((one) => one.target === target);

@@ -47,7 +47,10 @@ interface Plan extends CheckedChange {
   readonly progress: TaskProgress;
   /** A probation follows the change. */
   readonly isJudged: boolean;
-  /** Of a return to the last good state: whether the service already runs that state. Undefined for any other change. */
+  /**
+   * Of a return to the last good state: whether the service already runs that state. Undefined for any other
+   * change.
+   */
   readonly isServiceBack: boolean | undefined;
 }
 
@@ -142,7 +145,9 @@ function* replaceAllOrNone(run: TaskRun, plan: Plan, rechecks: Rechecks): Ending
   return { ...stuck, ...failure, message };
 }
 
-/** A single rendered file is replaced atomically, so it needs no journal unless a later step may take it back. */
+/**
+ * A single rendered file is replaced atomically, so it needs no journal unless a later step may take it back.
+ */
 function needsJournal(run: TaskRun, { isJudged, open, targets }: Plan, rechecks: Rechecks): boolean {
   const hasLaterSteps = isCheckedInPlace(run, rechecks) || run.definition.sources !== undefined;
   return isJudged || open !== null || targets.length > (hasLaterSteps ? 0 : 1);
@@ -198,8 +203,9 @@ function* checkInPlace(run: TaskRun, { inPlace, afterOthers }: Rechecks, news: H
 }
 
 /**
- * Stops the units among the dropped files before any dropped file is deleted, because an `ExecStop` may read such a file.
- * A refused change must stop no unit. So the check runs first, without the dropped files, which are then restored for the stop.
+ * Stops the units among the dropped files before any dropped file is deleted, because an `ExecStop` may read
+ * such a file. A refused change must stop no unit. So the check runs first, without the dropped files, which
+ * are then restored for the stop.
  */
 function* stopDropped(run: TaskRun, files: readonly RemovableFile[], check: (() => Ending) | null): Ending {
   const units = files.map(({ target }) => target).filter(isStoppableUnitFile);
@@ -218,7 +224,8 @@ function* tellApp(run: TaskRun, plan: Plan, untoldStart: string | undefined): En
   const failure = yield* run.tell(news, progress, enableUnit);
   if (failure === null) return yield* nameLeft(run);
   // g[impl change.try-later]
-  // A server may be away for days, and the undo of each try must not restart a service that has never read the new files.
+  // A server may be away for days, and the undo of each try must not restart a service that has never read
+  // the new files.
   const triesLater = open?.tried == null && isTemporary({ ...failure, exitCode: run.exitCode });
   if (untoldStart !== undefined && (failure.step === 'migrate' || failure.step === 'on_change'))
     amendJournal(run, { untoldStart, ...(triesLater && { earlierInvocation: untoldStart }) });
@@ -227,7 +234,10 @@ function* tellApp(run: TaskRun, plan: Plan, untoldStart: string | undefined): En
   return failure;
 }
 
-/** The start of the service that is known to run the last good state. Only a change with a command can fail before it tells the service. */
+/**
+ * The start of the service that is known to run the last good state. Only a change with a command can fail
+ * before it tells the service.
+ */
 function* goodStart(run: TaskRun, { isJudged, open }: Plan): Steps<string | undefined> {
   if (!isJudged || (run.definition.migrate ?? run.definition.on_change) === null) return undefined;
   return open?.tried == null || open.isServiceBack ? yield* serviceStart(run) : open.untoldStart;

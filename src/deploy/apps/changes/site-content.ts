@@ -1,4 +1,7 @@
-/** When the content that a site has put in place of a copy stays, and what the leader is told about such content. */
+/**
+ * When the content that a site has put in place of a copy stays, and what the leader is told about such
+ * content.
+ */
 
 import type { FileNotice } from '../../../node/protocol/index.ts';
 import type { AppContent, CopyContent, FoundCopy, FoundFile } from '../../ports.ts';
@@ -7,7 +10,10 @@ import { isAsListed } from './dropped-files.ts';
 import type { TaskRun } from './task-run.ts';
 
 // g[impl copies.edited]
-/** For a file that differs from `wanted`: whether the app only reports edits, and has placed this very copy before. */
+/**
+ * For a file that differs from `wanted`: whether the app only reports edits, and has placed this very copy
+ * before.
+ */
 export function staysEdited(run: TaskRun, target: string, wanted: CopyContent): boolean {
   const placed = run.ledger.entryOf(target)?.copy;
   if (run.definition.on_drift !== 'report' || placed?.seal === undefined) return false;
@@ -21,8 +27,8 @@ export function staysEdited(run: TaskRun, target: string, wanted: CopyContent): 
 
 // g[impl copies.set-aside]
 /**
- * Returns a predicate: whether a file stays because it is too large to set aside. Each file that fits reduces the room for later files.
- * A change stores the content twice, because it also needs the blocks for its undo.
+ * Returns a predicate: whether a file stays because it is too large to set aside. Each file that fits reduces
+ * the room for later files. A change stores the content twice, because it also needs the blocks for its undo.
  */
 export function sizeLimit(run: TaskRun, times: 1 | 2) {
   let promised = 0;

@@ -1,6 +1,6 @@
 /**
- * The directories of sources. A manifest lists no directories. They are created for files, and removed when the
- * app's own deletions have emptied them.
+ * The directories of sources. A manifest lists no directories. They are created for files, and removed when
+ * the app's own deletions have emptied them.
  */
 import type { ActionOutcome, EarlierDirectory, EarlierFile, FileOwner, JournalEntry } from '../../ports.ts';
 import {
@@ -22,7 +22,10 @@ function sourcesAbove(run: TaskRun, path: string): readonly AppRender[] {
     .sort((one, other) => other.target.length - one.target.length);
 }
 
-/** How many directories lie between a source's target and the file. The ledger knows that also for a source that the app has dropped. */
+/**
+ * How many directories lie between a source's target and the file. The ledger knows that also for a source
+ * that the app has dropped.
+ */
 export function depthOf(run: TaskRun, target: string): number {
   const source = sourcesAbove(run, target).at(-1);
   if (source === undefined) return run.ledger.entryOf(target)?.depth ?? 0;
@@ -37,7 +40,10 @@ export function directoriesOf(run: TaskRun, files: readonly Pick<EarlierFile, 't
   return [...paths].sort((one, other) => other.length - one.length);
 }
 
-/** As with files, an unconfirmed change before this one has the notes that count, also about a directory that was missing. */
+/**
+ * As with files, an unconfirmed change before this one has the notes that count, also about a directory that
+ * was missing.
+ */
 export function earlierDirectories(
   run: TaskRun,
   files: readonly EarlierFile[],
@@ -52,7 +58,10 @@ export function earlierDirectories(
 }
 
 // g[impl copies.emptied]
-/** Removes the empty directories among `paths`, except ancestors of a `needed` file. Returns the first error message, or null. */
+/**
+ * Removes the empty directories among `paths`, except ancestors of a `needed` file. Returns the first error
+ * message, or null.
+ */
 export function* removeEmptied(
   run: TaskRun,
   paths: readonly string[],
@@ -71,7 +80,10 @@ export function* removeEmptied(
 
 export type MakeDirectories = (target: string) => Steps<ActionOutcome<null>>;
 
-/** Returns the step that creates a source's missing directories above a file. Directories in `earlier` get their old mode and owner. */
+/**
+ * Returns the step that creates a source's missing directories above a file. Directories in `earlier` get
+ * their old mode and owner.
+ */
 export function directoryMaker(run: TaskRun, earlier: readonly EarlierDirectory[] = []): MakeDirectories {
   const rightsBefore = new Map(earlier.map(({ path, ...rights }) => [path, rights]));
   const owners = new Map<AppRender, (directory: string) => FileOwner>();
@@ -92,7 +104,10 @@ export function directoryMaker(run: TaskRun, earlier: readonly EarlierDirectory[
 }
 
 // g[impl copies.directory-owner]
-/** The owner of a directory can replace everything below it, so a source's owner gets no directory with a path that others rely on. */
+/**
+ * The owner of a directory can replace everything below it, so a source's owner gets no directory with a path
+ * that others rely on.
+ */
 function directoryOwners(run: TaskRun, source: AppRender): (directory: string) => FileOwner {
   const { copies, definition } = run;
   const owner = copies.ownerOf(source);

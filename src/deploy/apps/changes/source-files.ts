@@ -1,4 +1,7 @@
-/** Turns the sources of a definition into single files, which a change then places, undoes and compares like rendered ones. */
+/**
+ * Turns the sources of a definition into single files, which a change then places, undoes and compares like
+ * rendered ones.
+ */
 
 import { type SomeFiles, withFile } from '../../../node/protocol/index.ts';
 import { blocksOfFile } from '../../files/rules/manifest.ts';
@@ -33,7 +36,10 @@ import { type Copy, type Ending, failedStep, type Steps, type TaskRun } from './
 const madeFrom = 'source';
 
 // g[impl copies.directory]
-/** Fills `run.copied` and `run.kept`. If two entries of `render` cover the same file, the entry with the longer target wins. */
+/**
+ * Fills `run.copied` and `run.kept`. If two entries of `render` cover the same file, the entry with the
+ * longer target wins.
+ */
 export function* listCopies(run: TaskRun): Ending {
   const [copied, kept] = [new Map<string, Copy>(), new Map<string, Copy>()];
   for (const render of run.definition.render.toSorted(
@@ -77,7 +83,10 @@ export function* listCopies(run: TaskRun): Ending {
   return link && behind ? failedStep('render', refusalBehind(link, behind).failure) : null;
 }
 
-/** A file in another user's directory cannot have its `owner`, so demanding that owner would cause endless repairs. */
+/**
+ * A file in another user's directory cannot have its `owner`, so demanding that owner would cause endless
+ * repairs.
+ */
 function possibleOwner(run: TaskRun, copy: Pick<Copy, 'render' | 'target'>, owner: FileOwner): FileOwner {
   return formerOwnerAbove(run, copy) === undefined ? owner : {};
 }
@@ -105,7 +114,10 @@ export interface DraftOptions {
   readonly replacesEdits?: boolean;
 }
 
-/** The files of one source, with their blocks in the store. Kept files are left out, and those whose content on the site stays. */
+/**
+ * The files of one source, with their blocks in the store. Kept files are left out, and those whose content
+ * on the site stays.
+ */
 export function* draftCopies(
   run: TaskRun,
   render: AppRender,
@@ -153,8 +165,9 @@ export function* draftCopies(
 }
 
 /**
- * A copy without `owner` keeps the owner that an earlier release gave it, and root could not run such a file. So a source with a script of
- * root becomes root's again. Root takes all copies of that source or none, because the script may load any of them.
+ * A copy without `owner` keeps the owner that an earlier release gave it, and root could not run such a file.
+ * So a source with a script of root becomes root's again. Root takes all copies of that source or none,
+ * because the script may load any of them.
  */
 function withScriptsTakenBack(run: TaskRun, copies: readonly Copy[]): readonly Copy[] {
   const wasGiven = ({ target, content }: Copy) =>
@@ -167,7 +180,10 @@ function withScriptsTakenBack(run: TaskRun, copies: readonly Copy[]): readonly C
 }
 
 // g[impl copies.keep]
-/** For an undo to a definition without `keep`: a directory that the service has taken over must not hold back the other files. */
+/**
+ * For an undo to a definition without `keep`: a directory that the service has taken over must not hold back
+ * the other files.
+ */
 export function* omitClosedKept(run: TaskRun): Steps<void> {
   if (run.copied === null) return;
   const copied = new Map(run.copied);
@@ -177,7 +193,10 @@ export function* omitClosedKept(run: TaskRun): Steps<void> {
 }
 
 // g[impl copies.work]
-/** The copies that an undo has to write. An unreadable copy counts as outdated, so that a read error does not stop the whole undo. */
+/**
+ * The copies that an undo has to write. An unreadable copy counts as outdated, so that a read error does not
+ * stop the whole undo.
+ */
 export function* outdatedCopies(run: TaskRun, earlier: readonly EarlierFile[] = []): Steps<EarlierFile[]> {
   const outdated: EarlierFile[] = [];
   const replaced = new Map(earlier.map(({ target, content }) => [target, content]));
@@ -194,8 +213,8 @@ export function* outdatedCopies(run: TaskRun, earlier: readonly EarlierFile[] = 
 }
 
 /**
- * The earlier owner and group, where the undone change set them. A copy without `owner` or `group` would otherwise
- * keep the changed ids.
+ * The earlier owner and group, where the undone change set them. A copy without `owner` or `group` would
+ * otherwise keep the changed ids.
  */
 function ownerToRestore(replaced: FileOwner | null | undefined, placed: FileOwner = {}): FileOwner {
   const { uid, gid } = replaced ?? {};

@@ -1,9 +1,10 @@
 /**
  * The files in which apps give apt their `repositories`.
  *
- * apt stops for the whole machine when it has one source twice, with different keys, and many vendors' packages add their own source.
- * Grove edits only its own lists, so it removes its own entry. The app's note keeps the list's whole text, and names the duplicate source.
- * Later lists omit that source while another file on the machine defines it.
+ * apt stops for the whole machine when it has one source twice, with different keys, and many vendors'
+ * packages add their own source. Grove edits only its own lists, so it removes its own entry. The app's note
+ * keeps the list's whole text, and names the duplicate source. Later lists omit that source while another
+ * file on the machine defines it.
  */
 import type { PackageNote } from '../../ports.ts';
 import { entriesOfList, sourceName, withoutSources } from '../rules/index.ts';
@@ -50,14 +51,19 @@ export function* putList(run: TaskRun, path: string, text: string | undefined): 
   );
 }
 
-/** Call after anything that may have added a source. One app's package may conflict with another app's entry. */
+/**
+ * Call after anything that may have added a source. One app's package may conflict with another app's entry.
+ */
 export function* keepAptWorking(run: TaskRun): Steps<void> {
   const problem = appsWithLists(run).length === 0 ? null : yield* resolveConflicts(run);
   if (problem === null || run.stopped('prepare') !== null) return;
   if (!run.remarks.includes(problem.message)) run.remarks.push(problem.message);
 }
 
-/** Lets apt read all sources, and takes out the entries of apps that conflict. Returns why apt still cannot read them. */
+/**
+ * Lets apt read all sources, and takes out the entries of apps that conflict. Returns why apt still cannot
+ * read them.
+ */
 export function* resolveConflicts(run: TaskRun): Steps<Problem | null> {
   for (let count = 0; ; count += 1) {
     const read = yield* ask(run, ['apt-get', 'update', '--print-uris']);

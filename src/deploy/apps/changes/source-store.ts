@@ -1,8 +1,9 @@
 /**
  * How the objects of an app's sources come from the node into the app's own store, and how long they stay.
  *
- * The node is not trusted. The verified definition has the hash of each manifest, and a manifest has that of each block, so a task only
- * asks for objects that it can verify. All that a change and its undo need is stored and flushed before the first file is replaced.
+ * The node is not trusted. The verified definition has the hash of each manifest, and a manifest has that of
+ * each block, so a task only asks for objects that it can verify. All that a change and its undo need is
+ * stored and flushed before the first file is replaced.
  */
 
 import { blocksOfFile, type Manifest, type ObjectRef, readManifest } from '../../files/rules/manifest.ts';
@@ -17,7 +18,9 @@ import type {
 import { contentDigest, neededSources, pinnedSource, tryLaterExitCode } from '../rules/index.ts';
 import { type Ending, failureOf, outcomeOf, type Steps, type TaskRun, wait } from './task-run.ts';
 
-/** The node finds a damaged block only by reading it, so a task goes on asking after the first that it misses. */
+/**
+ * The node finds a damaged block only by reading it, so a task goes on asking after the first that it misses.
+ */
 const missedMax = 64;
 
 // g[impl copies.verified]
@@ -42,7 +45,10 @@ export function* manifestOf(
     : refused(`is no ${kind}: only the target of a directory ends with /`);
 }
 
-/** Brings the objects into the store. Those that are about to be written are judged by `hash`. `name` is for messages. */
+/**
+ * Brings the objects into the store. Those that are about to be written are judged by `hash`. `name` is for
+ * messages.
+ */
 export function* gather(
   run: TaskRun,
   name: string,
@@ -113,7 +119,10 @@ export function noteInRecord(run: TaskRun, change: Partial<CopiesRecord>): Chang
 }
 
 // g[impl copies.kept]
-/** Keeps the objects of the journal, of the last good state, and of the task's definition, which is `tried` or has become `good`. */
+/**
+ * Keeps the objects of the journal, of the last good state, and of the task's definition, which is `tried` or
+ * has become `good`.
+ */
 export function* collect(
   run: TaskRun,
   role: 'tried' | 'good',
@@ -168,7 +177,10 @@ function lacks(run: TaskRun, name: string): ChangeFailure {
 }
 
 // g[impl copies.try-later]
-/** A lost block or a full disk says nothing about the definition, so the task ends like a check that asks for a later try. */
+/**
+ * A lost block or a full disk says nothing about the definition, so the task ends like a check that asks for
+ * a later try.
+ */
 function tryLater(run: TaskRun, message: string): ChangeFailure {
   run.noteExit({ exitCode: tryLaterExitCode, signal: null });
   return { step: 'render', message };

@@ -53,7 +53,10 @@ export function closeJournal(run: TaskRun, good: JournalEntry['good']): ChangeFa
 }
 
 // g[impl change.last-good]
-/** The files that an undo takes from the journal. The other files of the definition are rendered from the last good values. */
+/**
+ * The files that an undo takes from the journal. The other files of the definition are rendered from the last
+ * good values.
+ */
 export function savedFiles(
   run: TaskRun,
   open: JournalEntry | null,
@@ -77,7 +80,9 @@ export function goodFileSet(run: TaskRun, open: JournalEntry | null, values: App
   return open?.good ?? { values, files: savedFiles(run, open, values).filter(isOwn), lacksCopies: true };
 }
 
-/** None when the journal's good files were made of other values, as after the restore of an older database. */
+/**
+ * None when the journal's good files were made of other values, as after the restore of an older database.
+ */
 export function goodFiles(open: JournalEntry | null, values: AppValues): readonly EarlierFile[] {
   return isGoodFor(open, values) ? (open?.good?.files ?? []) : [];
 }
@@ -94,8 +99,9 @@ export function earlierFiles(
   unconfirmed: JournalEntry | null,
 ): EarlierFile[] {
   const inherited = unconfirmed?.earlier ?? [];
-  // Later changes inherit these entries, and their recovery must not bring back damage that was repaired long before.
-  // Only a check needs such an entry: when it refuses the repair, the edit may be what keeps the service working.
+  // Later changes inherit these entries, and their recovery must not bring back damage that was repaired long
+  // before. Only a check needs such an entry: when it refuses the repair, the edit may be what keeps the
+  // service working.
   const mayRefuse =
     unconfirmed === null && [run.definition, ...run.definition.render].some(({ check }) => check);
   const changed = drafts.filter((draft) => needsEntry(draft) && (mayRefuse || !repairsCopy(run, draft)));

@@ -1,6 +1,7 @@
 /**
- * The ledger of a signed app while one task runs. A source may have 25,000 files, so the ledger is read once, and the entries of copies
- * are written together, before the journal moves on. After a power cut in between, the journal brings the listed files back.
+ * The ledger of a signed app while one task runs. A source may have 25,000 files, so the ledger is read once,
+ * and the entries of copies are written together, before the journal moves on. After a power cut in between,
+ * the journal brings the listed files back.
  */
 import { groupedBy } from '../../../node/protocol/index.ts';
 import type { FileLedger, LedgerFile } from '../../ports.ts';
@@ -36,7 +37,10 @@ export class TaskLedger {
     return this.entries?.get(target) ?? null;
   }
 
-  /** The entries of all apps that have the target's file name, as they were at the last write. Links may lead them to the same file. */
+  /**
+   * The entries of all apps that have the target's file name, as they were at the last write. Links may lead
+   * them to the same file.
+   */
   namesakesOf(target: string): readonly LedgerFile[] {
     const ledger = this.#ledger;
     if (ledger !== undefined && this.#byName === undefined) {

@@ -1,6 +1,6 @@
 /**
- * One task of an app: its commands, signal and restart, and the outcome that they add up to. Steps are generators
- * that wait for callbacks, because a promise would go on outside the simulation's clock.
+ * One task of an app: its commands, signal and restart, and the outcome that they add up to. Steps are
+ * generators that wait for callbacks, because a promise would go on outside the simulation's clock.
  */
 
 import { assert, errorText, type FileNotice, type SomeFiles } from '../../../node/protocol/index.ts';
@@ -87,7 +87,9 @@ export interface Copy {
   readonly content: CopyContent;
 }
 
-/** A check that hangs or crashes has `failed`. `unjudged`: the check could not start, or asks for a later try. */
+/**
+ * A check that hangs or crashes has `failed`. `unjudged`: the check could not start, or asks for a later try.
+ */
 export type QuietCheck = 'passed' | 'failed' | 'unjudged';
 
 export type Steps<Result> = Generator<(resume: (value: unknown) => void) => void, Result, unknown>;
@@ -122,7 +124,9 @@ export function drive<Result>(steps: Steps<Result>, done: (result: Result) => vo
   resume(undefined);
 }
 
-/** Commands of an app with `user` create files that services can read, whatever the umask of the process is. */
+/**
+ * Commands of an app with `user` create files that services can read, whatever the umask of the process is.
+ */
 const systemUmask = 0o022;
 /** A slow card may need minutes for the packages of one `prepare`. */
 const flushTimeoutMs = 600_000;
@@ -147,11 +151,16 @@ export class TaskRun {
   readonly formerOwners: NonNullable<AppTask['formerOwners']>;
   readonly keepsObjects: boolean;
   readonly ledger: TaskLedger;
-  /** By target: the files of the definition's sources. Null until `source-files.ts` has read their manifests. */
+  /**
+   * By target: the files of the definition's sources. Null until `source-files.ts` has read their manifests.
+   */
   copied: ReadonlyMap<string, Copy> | null = null;
   /** By target: what this task has found there, so that it hashes no file twice. */
   readonly seen = new Map<string, InspectRequest['seen']>();
-  /** The source files that match `keep`, and so belong to the service. `source-files.ts` lists them here, and not in `copied`. */
+  /**
+   * The source files that match `keep`, and so belong to the service. `source-files.ts` lists them here, and
+   * not in `copied`.
+   */
   kept: readonly Copy[] = [];
   /** By target: why this task leaves the site's content in place of a copy. */
   readonly staying = new Map<string, 'edited' | 'too-large'>();
@@ -333,7 +342,9 @@ export class TaskRun {
     };
   }
 
-  /** Runs the commands, then the signal or the restart, as far as each is due. The first failure ends them. */
+  /**
+   * Runs the commands, then the signal or the restart, as far as each is due. The first failure ends them.
+   */
   *tell(news: HookNews, progress: TaskProgress, beforeRestart: BeforeRestart): Ending {
     const operation = news.operation === 'install' ? 'install' : 'on_change';
     let failure = this.#hasNewUnit(progress) ? yield* this.#reloadUnits(null) : null;
@@ -347,7 +358,10 @@ export class TaskRun {
     return failure ?? (operation === 'install' ? null : yield* this.tellService(progress, beforeRestart));
   }
 
-  /** Sends the signal or restarts the unit, if that is due. From an announced restart on, the end of the node counts as the task's success. */
+  /**
+   * Sends the signal or restarts the unit, if that is due. From an announced restart on, the end of the node
+   * counts as the task's success.
+   */
   *tellService(
     progress: TaskProgress,
     beforeRestart: BeforeRestart,
@@ -368,7 +382,10 @@ export class TaskRun {
     );
   }
 
-  /** Returns a failure if the step must not begin. `announced`: the step's name for the handler, which may object. */
+  /**
+   * Returns a failure if the step must not begin. `announced`: the step's name for the handler, which may
+   * object.
+   */
   #begin(step: AppStepName, announced: Parameters<Begins>[0] | null): ChangeFailure | null {
     const refusal = this.stopped(step)?.message ?? (announced && this.#begins(announced));
     if (typeof refusal === 'string') return { step, message: refusal };
@@ -407,8 +424,8 @@ export class TaskRun {
   }
 
   /**
-   * Runs a command that may write anywhere, and waits until the disks have its work. Otherwise a power cut could keep the
-   * record that the command has run, and leave its files empty.
+   * Runs a command that may write anywhere, and waits until the disks have its work. Otherwise a power cut
+   * could keep the record that the command has run, and leave its files empty.
    */
   *changeMachine(
     step: AppStepName,
@@ -545,7 +562,10 @@ export class TaskRun {
     return outcome === null ? { step: 'restart', message: stoppedMessage } : failureOf('restart', outcome);
   }
 
-  /** Adds to the outcome which start of its unit the app is in: a service that dies every few seconds passes each single probe. */
+  /**
+   * Adds to the outcome which start of its unit the app is in: a service that dies every few seconds passes
+   * each single probe.
+   */
   *noteInvocation(): Steps<void> {
     const invocation = (this.definition.confirm?.for_ms ?? 0) === 0 ? null : yield* this.invocation();
     if (invocation !== null) this.#probed = { invocation };
@@ -560,7 +580,9 @@ export class TaskRun {
     return outcome?.ok === true ? outcome.result : null;
   }
 
-  /** A unit that reloads is always told: that interrupts nothing, and somebody else's reload leaves no trace. */
+  /**
+   * A unit that reloads is always told: that interrupts nothing, and somebody else's reload leaves no trace.
+   */
   *#runsUnchanged({ action }: AppRestart, { goodInvocation }: TaskProgress): Steps<boolean> {
     const isKnown = goodInvocation !== undefined && !action.startsWith('reload');
     return isKnown && (yield* this.invocation()) === goodInvocation;
@@ -581,7 +603,10 @@ export class TaskRun {
     else this.ledger.note(target, { ...entry, copy: { ...entry.copy, ...row } });
   }
 
-  /** A failure of the seals or the ledger stops no change: a file without a note is only read again, or not deleted. */
+  /**
+   * A failure of the seals or the ledger stops no change: a file without a note is only read again, or not
+   * deleted.
+   */
   withNotes<Result>(use: () => Result): Result | undefined {
     try {
       return use();
@@ -598,7 +623,10 @@ export class TaskRun {
     return [...this.changedFiles, ...written].some(isUnitFile);
   }
 
-  /** `unit` null: the app has written a unit's file. systemd is not asked then, because it goes by times, and a clock can be wrong. */
+  /**
+   * `unit` null: the app has written a unit's file. systemd is not asked then, because it goes by times, and
+   * a clock can be wrong.
+   */
   *#reloadUnits(unit: string | null): Ending {
     const request = { id: `${this.#task.id}-restart`, unit };
     const outcome = yield* this.#act(this.parts.actions.reloadUnits, request);
@@ -635,8 +663,9 @@ export class TaskRun {
 
   // g[impl report.service-log]
   /**
-   * The note by which `printJournal` chooses its lines. Undefined when no journal will be read, when systemd does not name the unit's
-   * start, or when a worker may outlive the restart: journald would give that worker's lines the id of the new start.
+   * The note by which `printJournal` chooses its lines. Undefined when no journal will be read, when systemd
+   * does not name the unit's start, or when a worker may outlive the restart: journald would give that
+   * worker's lines the id of the new start.
    */
   *#noteStart({ unit }: AppRestart): Steps<{ note: RestartNote; canReload: boolean } | undefined> {
     const { tell_leader, diagnose } = this.definition;

@@ -1,8 +1,9 @@
 /**
  * `restart.enable`: makes a unit start at boot, and takes that back in an undo.
  *
- * The unit may have been there long before the app, as a site's sshd is. So a change first notes in its journal how it found the unit,
- * and an undo changes only what differs from that note. A state that cannot be read is never guessed.
+ * The unit may have been there long before the app, as a site's sshd is. So a change first notes in its
+ * journal how it found the unit, and an undo changes only what differs from that note. A state that cannot be
+ * read is never guessed.
  */
 
 import { printable } from '../../../node/protocol/index.ts';
@@ -15,7 +16,10 @@ type Enablement = Steps<{ readonly name: string; readonly enablement: string } |
 /** Enough for a stop that systemd has to force. */
 const timeoutMs = 600_000;
 const answerCharactersMax = 300;
-/** Units without an `[Install]` section of their own. `is-enabled` exits with 0 for them, and for `enabled-runtime`. */
+/**
+ * Units without an `[Install]` section of their own. `is-enabled` exits with 0 for them, and for
+ * `enabled-runtime`.
+ */
 const notInstallable = ['static', 'generated', 'transient'];
 
 /** Null for an app without `enable`. */
@@ -53,7 +57,10 @@ export function* enableUnit(run: TaskRun): Ending {
   );
 }
 
-/** Call it while the units still have their files. `keptUnit` is not stopped. A failure must not block the undo of the files. */
+/**
+ * Call it while the units still have their files. `keptUnit` is not stopped. A failure must not block the
+ * undo of the files.
+ */
 export function* restoreUnits(
   run: TaskRun,
   units: readonly EarlierUnit[],
@@ -90,8 +97,9 @@ function* restoreEnablement(run: TaskRun, { unit, enablement }: EarlierUnit): En
 }
 
 /**
- * Debian 13's systemd can forget the process of a running unit whose alias comes into being, as sshd.service does for ssh.service.
- * That process would keep its port and its old configuration through every restart, so it is replaced.
+ * Debian 13's systemd can forget the process of a running unit whose alias comes into being, as sshd.service
+ * does for ssh.service. That process would keep its port and its old configuration through every restart, so
+ * it is replaced.
  */
 function* setEnablement(run: TaskRun, verb: 'enable' | 'disable', unit: string): Ending {
   const pid = yield* mainProcessOf(run, unit);
@@ -132,8 +140,8 @@ function* enablementOf(run: TaskRun, unit: string, followsOthers = true): Enable
 }
 
 /**
- * systemd calls a unit whose `[Install]` section has only `Also=` indirect, both before and after `enable`. So the named units decide.
- * The word stays `indirect` when they disagree.
+ * systemd calls a unit whose `[Install]` section has only `Also=` indirect, both before and after `enable`.
+ * So the named units decide. The word stays `indirect` when they disagree.
  */
 function* enablementThroughAlso(run: TaskRun, unit: string): Enablement {
   const text = yield* answerOf(run, ['systemctl', 'cat', '--', unit], /.*/s);

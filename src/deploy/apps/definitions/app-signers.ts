@@ -1,4 +1,7 @@
-/** The file in which root lists the keys whose signed apps this machine runs, and the signed definitions that replace it. */
+/**
+ * The file in which root lists the keys whose signed apps this machine runs, and the signed definitions that
+ * replace it.
+ */
 import { basename, resolve } from 'node:path';
 import {
   type AppSigners,
@@ -28,8 +31,8 @@ export function readAppSigners(path: string): AppSigners {
 }
 
 /**
- * The list that a definition with its templates inside writes; null for any other definition. A laptop and a leader do not know
- * where a machine keeps its list, so the name of the file is enough.
+ * The list that a definition with its templates inside writes; null for any other definition. A laptop and a
+ * leader do not know where a machine keeps its list, so the name of the file is enough.
  */
 export function listWrittenBy({ render }: AppDefinition, environment: Environment): AppSigners | null {
   const file = render.find((one) => basename(one.target) === appSignersName || isOwnList(one, environment));
@@ -41,7 +44,10 @@ export function mayWriteList(text: string, environment: Environment): boolean {
   return text.includes(appSignersName) || text.includes(appSignersPath(environment));
 }
 
-/** Why no machine would take the list that a definition writes, to end a sentence that begins with its name; null when one may. */
+/**
+ * Why no machine would take the list that a definition writes, to end a sentence that begins with its name;
+ * null when one may.
+ */
 export function writtenListProblem(
   definition: AppDefinition,
   signer: string,

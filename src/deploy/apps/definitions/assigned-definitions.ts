@@ -1,6 +1,7 @@
 /**
- * Reads the definitions in a payload, so that the leader knows what its members will make of them. Nothing here verifies a
- * signature, so nothing may run because of these results: a member parses a definition only after it has verified it.
+ * Reads the definitions in a payload, so that the leader knows what its members will make of them. Nothing
+ * here verifies a signature, so nothing may run because of these results: a member parses a definition only
+ * after it has verified it.
  */
 import { capacityBytesMax, readSignedApp } from '../../../node/protocol/index.ts';
 import { type DefinitionFile, parseDefinitionFile } from './definition-file.ts';
@@ -8,7 +9,10 @@ import { type DefinitionFile, parseDefinitionFile } from './definition-file.ts';
 /** Of all cached texts together: the definitions of the largest version. */
 const cachedCharactersMax = capacityBytesMax;
 
-/** By text, the least recently used first. A publish asks for every definition, and parsing one takes a millisecond or two. */
+/**
+ * By text, the least recently used first. A publish asks for every definition, and parsing one takes a
+ * millisecond or two.
+ */
 const cache = new Map<string, DefinitionFile>();
 let cachedCharacters = 0;
 

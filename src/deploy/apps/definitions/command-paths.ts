@@ -17,7 +17,10 @@ export function commandPaths(definition: AppDefinition, searched?: string): read
   return [...trustedFilesOf(definition), ...own.flatMap(([, command]) => pathsOfCommand(command, searched))];
 }
 
-/** The program, the places that are searched before it is found, its directory, and the script of an interpreter. */
+/**
+ * The program, the places that are searched before it is found, its directory, and the script of an
+ * interpreter.
+ */
 export function pathsOfCommand(command: AppCommand, searched?: string): readonly string[] {
   const { working_directory } = command;
   const [program = ''] = command.command;

@@ -1,4 +1,7 @@
-/** What a change of `keep`, `owner` or a target means for a service's data. Pure, for the signer and the leader. */
+/**
+ * What a change of `keep`, `owner` or a target means for a service's data. Pure, for the signer and the
+ * leader.
+ */
 import { pathMatcher } from '../patterns/index.ts';
 import {
   type AppDefinition,
@@ -34,7 +37,9 @@ export function droppedKeepWarnings(earlier: AppDefinition, next: AppDefinition)
   });
 }
 
-/** Why the service would probably lose its data, each with the cure. `earlier` is null for a first release. */
+/**
+ * Why the service would probably lose its data, each with the cure. `earlier` is null for a first release.
+ */
 export function keepDoubts(earlier: AppDefinition | null, next: AppDefinition): readonly string[] {
   const absolute = next.render.flatMap(({ target, keep = [] }) =>
     keep

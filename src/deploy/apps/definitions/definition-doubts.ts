@@ -1,4 +1,7 @@
-/** Finds the parts of a valid definition that will probably not work as their author meant. Every command warns of the same ones. */
+/**
+ * Finds the parts of a valid definition that will probably not work as their author meant. Every command
+ * warns of the same ones.
+ */
 import { nameInFile } from '../../../node/protocol/index.ts';
 import { withHint } from '../../../support/text/index.ts';
 import { shownPath } from '../../../support/text/yaml/index.ts';
@@ -94,7 +97,10 @@ function commandDoubts(definition: AppDefinition, path: Path, { command }: AppCo
   return [...unfilled(path, tags, remedy), ...empty, ...(unread === null ? [] : [{ path, message: unread }])];
 }
 
-/** A file's check runs before the file is replaced. Without the candidate's path it cannot keep a broken file off the disk. */
+/**
+ * A file's check runs before the file is replaced. Without the candidate's path it cannot keep a broken file
+ * off the disk.
+ */
 function checkDoubts({ render, check }: AppDefinition): readonly Doubt[] {
   const ofFiles = render.flatMap(({ target, check }, index) => {
     if (check == null) return [];

@@ -1,4 +1,7 @@
-/** The one reader of a definition's text: YAML or JSON, with the line and the field of every mistake and of every doubt. */
+/**
+ * The one reader of a definition's text: YAML or JSON, with the line and the field of every mistake and of
+ * every doubt.
+ */
 import * as z from 'zod';
 import { isObject, type Json, memberLabelName, nameInFile } from '../../../node/protocol/index.ts';
 import { didYouMean, nearestNames, showsValue } from '../../../support/text/index.ts';
@@ -60,13 +63,19 @@ export function parseDefinitionFile(
   };
 }
 
-/** Whether a text that is given as a params file can only be meant as an app. A flat map may have params called `app` and `user`. */
+/**
+ * Whether a text that is given as a params file can only be meant as an app. A flat map may have params
+ * called `app` and `user`.
+ */
 export function isWholeDefinition(text: string): boolean {
   const file = parseDefinitionFile(text, 'unsigned');
   return file.ok && file.definition.render.length + commandsOf(file.definition).length > 0;
 }
 
-/** Turns `ntp_server` into `ntp-server` in the names of the app, of its params, and of the params that they follow. */
+/**
+ * Turns `ntp_server` into `ntp-server` in the names of the app, of its params, and of the params that they
+ * follow.
+ */
 function withNames(given: Json): Json {
   if (!isObject(given)) return given;
   const named = (name: Json = null) => (typeof name === 'string' ? nameInFile(name) : name);
@@ -108,8 +117,8 @@ function locate({ path, message, text = '', line }: Doubt, file: YamlFile, value
 }
 
 /**
- * A misspelt field is one mistake, so the field that was meant is not reported as missing too. If that field is `params`, neither is
- * each use of a param.
+ * A misspelt field is one mistake, so the field that was meant is not reported as missing too. If that field
+ * is `params`, neither is each use of a param.
  */
 function report(values: YamlValues, issues: readonly z.core.$ZodIssue[], quotesValues: boolean): void {
   const absentAt = (path: readonly PropertyKey[]) => {
@@ -151,7 +160,10 @@ function fieldsAt(schema: unknown, path: readonly PropertyKey[]): readonly strin
   return isWrapper ? fieldsAt(schema.unwrap(), path) : [];
 }
 
-/** `apps show` prints `value` beside `is_set`; both are ignored. A `value` without `is_set` was written to set the param. */
+/**
+ * `apps show` prints `value` beside `is_set`; both are ignored. A `value` without `is_set` was written to set
+ * the param.
+ */
 function warnOfValues(values: YamlValues): void {
   const { params } = values.value as { readonly params?: Json };
   for (const [index, param] of Array.isArray(params) ? params.entries() : []) {

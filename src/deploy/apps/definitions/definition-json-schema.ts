@@ -1,6 +1,7 @@
 /**
- * The JSON Schema of a definition's file, for editors. Its fields, types and bounds come from the parser's schema. Zod cannot see the
- * short forms that the parser expands in code, so they are added here. Rules about several fields are left to `check`.
+ * The JSON Schema of a definition's file, for editors. Its fields, types and bounds come from the parser's
+ * schema. Zod cannot see the short forms that the parser expands in code, so they are added here. Rules about
+ * several fields are left to `check`.
  */
 import * as z from 'zod';
 import { appStateFields, architectures, paramStateFields } from '../rules/index.ts';
@@ -72,7 +73,10 @@ function writtenForms(parser: unknown, full: Schema): Schema[] | null {
   }
 }
 
-/** Adds the hover texts, and what the reader of YAML allows: text without quotes, such as 8080, and an optional field without a value. */
+/**
+ * Adds the hover texts, and what the reader of YAML allows: text without quotes, such as 8080, and an
+ * optional field without a value.
+ */
 function forEditors({ anyOf, ...schema }: Schema, path: readonly string[]): Schema {
   const { properties, required = [], items, additionalProperties: others } = schema;
   const inner = (part: unknown) => forEditors(part as Schema, path);
@@ -95,8 +99,8 @@ function forEditors({ anyOf, ...schema }: Schema, path: readonly string[]): Sche
 }
 
 /**
- * Merges forms of different types into one schema, which works because a keyword applies only to its own type.
- * With `anyOf`, an editor reports a misspelt field of a map as a wrong type.
+ * Merges forms of different types into one schema, which works because a keyword applies only to its own
+ * type. With `anyOf`, an editor reports a misspelt field of a map as a wrong type.
  */
 function either(forms: readonly Schema[]): Schema {
   const type = [...new Set(forms.flatMap(typesOf))];

@@ -1,4 +1,7 @@
-/** Likely mistakes in a valid definition, for `check`. Each may be intended, so unlike a doubt it fails no job. */
+/**
+ * Likely mistakes in a valid definition, for `check`. Each may be intended, so unlike a doubt it fails no
+ * job.
+ */
 import { constants } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Manifest } from '../../files/rules/manifest.ts';

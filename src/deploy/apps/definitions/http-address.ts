@@ -1,4 +1,7 @@
-/** The address in `confirm.http`. Its port and its path are filled in apart from the host, so no value can choose another host. */
+/**
+ * The address in `confirm.http`. Its port and its path are filled in apart from the host, so no value can
+ * choose another host.
+ */
 import type { Result } from '../../../node/protocol/types.ts';
 import type { AppValues } from '../rules/app-types.ts';
 import { renderTemplate, templateProblem } from './template.ts';

@@ -1,4 +1,7 @@
-/** What one definition makes of one member's values, by the rules that the member itself applies, and what is wrong with the result. */
+/**
+ * What one definition makes of one member's values, by the rules that the member itself applies, and what is
+ * wrong with the result.
+ */
 import {
   exceedsBytes,
   isSealed,
@@ -19,7 +22,10 @@ interface ResolvedParam {
   readonly name: string;
   /** The grove param that it follows. */
   readonly follows: string | undefined;
-  /** `unknown`: a secret that is not opened, a label that is not known, or a required value that is set on the machine. */
+  /**
+   * `unknown`: a secret that is not opened, a label that is not known, or a required value that is set on the
+   * machine.
+   */
   readonly source: 'followed' | 'default' | 'unknown' | 'refused' | 'none';
   /** A mark in place of an unknown value. */
   readonly value: string | null;
@@ -49,7 +55,8 @@ export function resolveApp(definition: AppDefinition, member: MemberValues): Res
   const app = { definition, params: resolved.map(({ param }) => param) };
   const problems = resolved.flatMap(({ problem }) => problem ?? []);
   const ofTemplates = templateProblems(app);
-  // A template may fail only for the value that is lacking. Without an optional one, the member still writes its files.
+  // A template may fail only for the value that is lacking. Without an optional one, the member still writes
+  // its files.
   return {
     definition,
     params: app.params,

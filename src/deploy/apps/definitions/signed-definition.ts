@@ -89,7 +89,10 @@ export function signedDefinitionProblem({ name, user, install, render }: AppDefi
   return isName(paramOfApp(name)) ? null : `has a name that is too long for the param ${paramOfApp(name)}`;
 }
 
-/** Finds before a publish what every member would refuse, whichever keys it trusts. Without `param`, the app may have any name. */
+/**
+ * Finds before a publish what every member would refuse, whichever keys it trusts. Without `param`, the app
+ * may have any name.
+ */
 export async function checkAppValue(
   param: string | null,
   value: string,
@@ -170,7 +173,10 @@ function print(document: Document): string {
   return document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.MAX_SAFE_INTEGER });
 }
 
-/** Another version of the YAML library may have laid out a text with templates, so that text is compared in today's layout. */
+/**
+ * Another version of the YAML library may have laid out a text with templates, so that text is compared in
+ * today's layout.
+ */
 export function isUnchangedSince(signedText: string, { text, templates }: SignableApp): boolean {
   // Earlier releases signed a definition together with its Markdown fence.
   if (withoutCodeFence(signedText) === text) return true;

@@ -10,7 +10,10 @@ interface TemplateDoubt {
   readonly message: string;
 }
 
-/** A statement or a comment of Jinja. The lengths are bounded, so that a search takes time in proportion to the text. */
+/**
+ * A statement or a comment of Jinja. The lengths are bounded, so that a search takes time in proportion to
+ * the text.
+ */
 export const jinjaBlock =
   /\{%[-+]?\s{0,9}(?:end)?(?:if|elif|else|for|set|include|import|from|extends|block|macro|raw|filter|with|unless)\b[^%]{0,200}(?:%\})?|\{#-? [^\n]{0,200}#\}/g;
 

@@ -1,4 +1,7 @@
-/** The templates and keys that a definition names: rewrites those fields in its text, keeping comments and lines, and warns of the templates' content. */
+/**
+ * The templates and keys that a definition names: rewrites those fields in its text, keeping comments and
+ * lines, and warns of the templates' content.
+ */
 
 import { constants, existsSync, realpathSync, statSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
@@ -28,7 +31,10 @@ export function anchorTemplates(
   );
 }
 
-/** Puts each repository's key in place of the name of its file. A name that leads to no public key stays, and the parser reports its line. */
+/**
+ * Puts each repository's key in place of the name of its file. A name that leads to no public key stays, and
+ * the parser reports its line.
+ */
 export function withKeysInside(text: string, directory: string, isTrusted = (_key: string) => true): string {
   return rewriteFields(text, 'repositories', 'key', (name) => {
     try {
@@ -47,7 +53,10 @@ export function rewriteTemplateFiles(text: string, rewrite: (path: string) => st
   return rewriteFields(text, 'render', 'template_file', rewrite);
 }
 
-/** Rewrites one field in each entry of a list, and drops a Markdown fence. A text with mistakes comes back unchanged: its parser reports them. */
+/**
+ * Rewrites one field in each entry of a list, and drops a Markdown fence. A text with mistakes comes back
+ * unchanged: its parser reports them.
+ */
 function rewriteFields(given: string, list: string, name: string, rewrite: (path: string) => string): string {
   const text = withoutCodeFence(given);
   if (!text.includes(list) || !text.includes(name) || text.length > definitionFileBytesMax) return text;
@@ -91,7 +100,9 @@ export function readableSecretNotes({ name: app, render, params }: AppDefinition
   });
 }
 
-/** One sentence for each `template` that is only the name of a file in `directory`, where the definition lies. */
+/**
+ * One sentence for each `template` that is only the name of a file in `directory`, where the definition lies.
+ */
 export function templateNameNotes(
   { name: app, render }: AppDefinition,
   directory: string,

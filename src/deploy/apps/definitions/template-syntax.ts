@@ -1,9 +1,11 @@
 /**
- * Reads the text of a template: mustache's syntax, by its parser, without what would make a program of it. A name that the
- * app does not have is a mistake with its line. `docs/files.md` and `docs/reference/files.md` list the tags.
+ * Reads the text of a template: mustache's syntax, by its parser, without what would make a program of it. A
+ * name that the app does not have is a mistake with its line. `docs/files.md` and `docs/reference/files.md`
+ * list the tags.
  *
- * Whether a section repeats is decided here, by its tags and never by a value: it repeats when it has a tag of its own that
- * reads an item (`{{.}}`, `{{.field}}`, `{{^-last}}`). Such a tag belongs to the innermost `{{#name}}` around it.
+ * Whether a section repeats is decided here, by its tags and never by a value: it repeats when it has a tag
+ * of its own that reads an item (`{{.}}`, `{{.field}}`, `{{^-last}}`). Such a tag belongs to the innermost
+ * `{{#name}}` around it.
  */
 import Mustache from 'mustache';
 import {
@@ -33,7 +35,10 @@ export interface Template {
   readonly source: string;
   readonly parts: readonly Part[];
   readonly wantsCrlf: boolean;
-  /** The sections that only ask for a value. A section that also writes the value is meant for `0` and `no` too. */
+  /**
+   * The sections that only ask for a value. A section that also writes the value is meant for `0` and `no`
+   * too.
+   */
   readonly conditions: ReadonlySet<Section>;
 }
 
@@ -154,7 +159,8 @@ function conditionsIn(parts: readonly Part[]): readonly Section[] {
 
 function parse(source: string): readonly Token[] {
   try {
-    // Uses a new writer for each template, because the library's shared writer caches every template for ever.
+    // Uses a new writer for each template, because the library's shared writer caches every template for
+    // ever.
     return new Mustache.Writer().parse(source) as unknown as readonly Token[];
   } catch (error) {
     const message = errorText(error);

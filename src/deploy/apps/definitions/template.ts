@@ -53,7 +53,10 @@ export function templateProblem(template: string, names: readonly string[]): Tem
   return read.ok ? null : read.reason;
 }
 
-/** `masked`: params that have a mark in place of their value. The mark is not decoded, and stands for every field. */
+/**
+ * `masked`: params that have a mark in place of their value. The mark is not decoded, and stands for every
+ * field.
+ */
 export function renderTemplate(
   template: string,
   values: AppValues,
@@ -185,7 +188,9 @@ class Writer implements Filled {
     return { value: null, param: item.param };
   }
 
-  /** By their names as they are written, and as names of params: `{{.public-key}}` also reads `public_key`. */
+  /**
+   * By their names as they are written, and as names of params: `{{.public-key}}` also reads `public_key`.
+   */
   #fieldsOf(item: Item, tag: Tag): ReadonlyMap<string, Json> | null {
     if (item.fields !== undefined) return item.fields;
     const { value } = item;

@@ -1,4 +1,7 @@
-/** Finds words in a command that only a shell would expand: without one, `$NEW_VALUE` and `~/file` stay as they are written. */
+/**
+ * Finds words in a command that only a shell would expand: without one, `$NEW_VALUE` and `~/file` stay as
+ * they are written.
+ */
 import { basename } from 'node:path';
 import { printable } from '../../../node/protocol/index.ts';
 import { type AppCommand, type AppDefinition, variablesOfParam } from '../rules/index.ts';

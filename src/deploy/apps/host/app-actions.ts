@@ -38,7 +38,10 @@ export interface AppActionsOptions {
   readonly candidates?: string;
   /** Asked at each use of a target. Default: with the rights of this process. */
   readonly filesAt?: ((target: string) => TargetFiles) | undefined;
-  /** For system apps: why somebody other than root, this process's user and `user` can change one of the paths. */
+  /**
+   * For system apps: why somebody other than root, this process's user and `user` can change one of the
+   * paths.
+   */
   readonly untrustedPath?: (paths: readonly string[], user?: string) => string | null;
 }
 
@@ -86,7 +89,9 @@ function placeOf(target: string): string {
 
 /** As long as systemd gives its generators. */
 const reloadTimeoutMs = 90_000;
-/** Longer than systemd takes by default to give up on `ExecStop`, SIGTERM and SIGKILL, one after the other. */
+/**
+ * Longer than systemd takes by default to give up on `ExecStop`, SIGTERM and SIGKILL, one after the other.
+ */
 const stopTimeoutMs = 600_000;
 const systemUnitDirectories = [
   ...['/etc', '/run', '/usr/local/lib', '/usr/lib', '/lib'].map((prefix) => `${prefix}/systemd/system`),
@@ -98,7 +103,9 @@ const unitOfSystemd = 'init.scope';
 /** Nobody is there to type a password. */
 const systemctl = ['systemctl', '--no-ask-password'];
 
-/** Puts a systemd unit in force: has systemd read the unit's files again, and restarts or reloads the unit. */
+/**
+ * Puts a systemd unit in force: has systemd read the unit's files again, and restarts or reloads the unit.
+ */
 export function restartUnit(
   runner: HookRunner,
   { id, restart: { action, unit, timeout_ms } }: RestartRequest,
@@ -109,7 +116,10 @@ export function restartUnit(
   return runSystemProgram(runner, { id, command, timeoutMs: timeout_ms }, done);
 }
 
-/** Without this, a restart succeeds with the definition that systemd loaded earlier, and the new one first runs at the next boot. */
+/**
+ * Without this, a restart succeeds with the definition that systemd loaded earlier, and the new one first
+ * runs at the next boot.
+ */
 function reloadUnits(runner: HookRunner, { id, unit }: ReloadRequest, done: Done<null>): () => void {
   const run = (command: readonly string[], next: Done<HookEnd>) =>
     runSystemProgram(runner, { id, command, timeoutMs: reloadTimeoutMs }, next);

@@ -1,6 +1,7 @@
 /**
- * Keeps `apps.key` equal to its copy in the recovery file. Any 32 bytes look like a key, so a file that differs counts as damaged, unless a
- * stored secret was sealed with it: an operator has then brought that key back.
+ * Keeps `apps.key` equal to its copy in the recovery file. Any 32 bytes look like a key, so a file that
+ * differs counts as damaged, unless a stored secret was sealed with it: an operator has then brought that key
+ * back.
  */
 
 import { existsSync, renameSync } from 'node:fs';
@@ -39,7 +40,10 @@ export class AppsKey {
     return this.#key;
   }
 
-  /** Wraps the box to repair `apps.key` on use. Otherwise damage to the file at run time would make the box create a second key. */
+  /**
+   * Wraps the box to repair `apps.key` on use. Otherwise damage to the file at run time would make the box
+   * create a second key.
+   */
   guarding(box: SecretBox): SecretBox {
     return {
       seal: (value, place) => {

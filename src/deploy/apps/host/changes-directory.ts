@@ -1,7 +1,8 @@
 /**
  * Changes of apps on this machine, with all their state in one directory: `journal/APP.json` with the earlier
- * and the last good files, `ledger/APP.json` with the files that a signed app has written, `copies/APP/` with the blocks
- * of its sources, `packages/APP.json` with the earlier packages, `candidates/` while a check runs, and `overwritten/` for the copies of what people wrote.
+ * and the last good files, `ledger/APP.json` with the files that a signed app has written, `copies/APP/` with
+ * the blocks of its sources, `packages/APP.json` with the earlier packages, `candidates/` while a check runs,
+ * and `overwritten/` for the copies of what people wrote.
  */
 
 import { join, resolve } from 'node:path';
@@ -22,7 +23,10 @@ import { openPackageNotes, openSeals } from './state-files.ts';
 export interface OpenChangesOptions
   extends Omit<AppActionsOptions, 'candidates' | 'filesAt'>,
     Pick<AppChangesParts, 'now' | 'warn'> {
-  /** Exists, and only this process's user can write it. The key of secrets, `apps.key`, is made there when needed. */
+  /**
+   * Exists, and only this process's user can write it. The key of secrets, `apps.key`, is made there when
+   * needed.
+   */
   readonly directory: string;
   /** Default: in `seals/` of the directory. */
   readonly seals?: FileSeals;

@@ -1,4 +1,7 @@
-/** The port for copies on this machine. An app's store is one directory, with a file for each object, named by its hash. */
+/**
+ * The port for copies on this machine. An app's store is one directory, with a file for each object, named by
+ * its hash.
+ */
 import {
   type BigIntStats,
   existsSync,
@@ -82,7 +85,8 @@ export function openCopies(options: CopiesOptions): AppCopies {
     architecture: debianArchitecture(process.arch),
     record() {
       if (!existsSync(directory)) return null;
-      // Without a record the journal still keeps the blocks of the last good files, and the node is asked for the rest.
+      // Without a record the journal still keeps the blocks of the last good files, and the node is asked for
+      // the rest.
       const none: CopiesRecord = { good: [], packages: [] };
       return orElse(() => JSON.parse(readFileSync(recordPath, 'utf8')) as CopiesRecord, none);
     },
@@ -184,8 +188,9 @@ export function withoutLinks(path: string): string {
 
 // g[impl copies.compared]
 /**
- * A missing or unchanged file costs one `lstat`, and a link a `readlink` too. These open nothing, so they need no process of the directory's owner,
- * and one judgement of the way serves all files of a directory. Every read and write judges the way again.
+ * A missing or unchanged file costs one `lstat`, and a link a `readlink` too. These open nothing, so they
+ * need no process of the directory's owner, and one judgement of the way serves all files of a directory.
+ * Every read and write judges the way again.
  */
 function inspector(copiesAt: CopiesOptions['copiesAt']) {
   const usable = new Set<string>();
@@ -209,7 +214,10 @@ function inspector(copiesAt: CopiesOptions['copiesAt']) {
   };
 }
 
-/** The text of a link. Null when the directory's owner has replaced or removed the link since its seal was compared. */
+/**
+ * The text of a link. Null when the directory's owner has replaced or removed the link since its seal was
+ * compared.
+ */
 function sealedLink(path: string, seal: string): string | null {
   const link = orElse(() => readlinkSync(path), null);
   return orElse(() => (sealOf(lstatSync(path, { bigint: true })) === seal ? link : null), null);

@@ -19,7 +19,10 @@ export function ownerOf({ target, owner, group }: AppRender): FileOwner | Failed
   return { ...(user === undefined ? {} : { uid: user.uid }), ...(gid === undefined ? {} : { gid }) };
 }
 
-/** In a directory of another user, root has only that user's rights. Those rights must suffice to reach the files and set their group. */
+/**
+ * In a directory of another user, root has only that user's rights. Those rights must suffice to reach the
+ * files and set their group.
+ */
 export function canOwnDirectories(render: AppRender): boolean {
   const owner = ownerOf(render);
   if ('ok' in owner) return false;

@@ -1,9 +1,10 @@
 /**
- * Shows a worker's parent that the worker's file calls are answered. A call on a silent share never returns, and no question to
- * the share predicts that: caches and automounters answer in the server's place.
+ * Shows a worker's parent that the worker's file calls are answered. A call on a silent share never returns,
+ * and no question to the share predicts that: caches and automounters answer in the server's place.
  *
- * So the worker writes a byte to its standard output each second, unless a file call has been open since the last byte. A
- * synchronous call that hangs stops the timer itself. A running command is no file call, and a long copy consists of short ones.
+ * So the worker writes a byte to its standard output each second, unless a file call has been open since the
+ * last byte. A synchronous call that hangs stops the timer itself. A running command is no file call, and a
+ * long copy consists of short ones.
  */
 import { createHook } from 'node:async_hooks';
 import type { Readable } from 'node:stream';
@@ -27,7 +28,8 @@ export function startPulse(ofProcess: Clock): void {
     before: noteAnswer,
     destroy: noteAnswer,
   }).enable();
-  // The parent has ended. The worker learns that from its calls' stream, and must still put unchecked files back.
+  // The parent has ended. The worker learns that from its calls' stream, and must still put unchecked files
+  // back.
   process.stdout.on('error', () => {});
   setInterval(() => overdue.size === 0 && beat(), pulseMs).unref();
   beat();

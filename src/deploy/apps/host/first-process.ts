@@ -1,6 +1,6 @@
 /**
- * Additional duties of process 1 in a container: it reaps orphaned processes, which the system assigns to it. Node
- * reaps only its own children, and the others would fill the process table.
+ * Additional duties of process 1 in a container: it reaps orphaned processes, which the system assigns to it.
+ * Node reaps only its own children, and the others would fill the process table.
  */
 
 import type { Clock, NodeLog } from '../../../node/ports/index.ts';
@@ -59,7 +59,9 @@ export function beFirstProcess(options: FirstProcessOptions): FirstProcess | nul
   };
 }
 
-/** All other processes of this container. Dead ones are included only if they are children of this process. */
+/**
+ * All other processes of this container. Dead ones are included only if they are children of this process.
+ */
 function processes(): readonly { readonly pid: number; readonly isDead: boolean }[] {
   return otherProcesses().flatMap((pid) => {
     const { isDead, parent } = statusOfProcess(pid);

@@ -1,4 +1,7 @@
-/** Flushes the local file systems. A bare `sync` would also wait for a share whose server is gone, or for a FUSE program that hangs. */
+/**
+ * Flushes the local file systems. A bare `sync` would also wait for a share whose server is gone, or for a
+ * FUSE program that hangs.
+ */
 
 import { mountTable } from '../../../support/files/index.ts';
 import type { ActionOutcome, Done, FlushRequest, HookEnd, HookRunner } from '../../ports.ts';
@@ -32,14 +35,18 @@ export function flushDisks(
     runSystemProgram(runner, { ...request, name: 'sync', command: ['sync', '-f', ...some] }, next);
   const finish = (end: ActionOutcome<HookEnd>) => done(end.ok ? { ok: true, result: null } : end);
   let cancel = sync(paths, (end) => {
-    // `sync` has gone on past each error. An unplugged stick, or a mount that this user may not open, must not fail every `prepare`.
+    // `sync` has gone on past each error. An unplugged stick, or a mount that this user may not open, must
+    // not fail every `prepare`.
     if (!end.ok && end.failure.kind === 'exit' && paths.length > 1) cancel = sync(['/'], finish);
     else finish(end);
   });
   return () => cancel();
 }
 
-/** The root directory, and one path on each other writable local disk. `table` has the format of `mountinfo` in proc(5). */
+/**
+ * The root directory, and one path on each other writable local disk. `table` has the format of `mountinfo`
+ * in proc(5).
+ */
 export function localMountPoints(table: string): readonly string[] {
   const visible = visibleMounts(table);
   const mounts = [...visible.values()].sort((left, right) => left.path.length - right.path.length);
@@ -51,7 +58,10 @@ export function localMountPoints(table: string): readonly string[] {
   return [...paths.values()].slice(0, fileSystemsMax);
 }
 
-/** The mounts that may wait for a server. Automounts count too, because the first access may connect to a server. */
+/**
+ * The mounts that may wait for a server. Automounts count too, because the first access may connect to a
+ * server.
+ */
 export function sharePoints(table: string): ReadonlySet<string> {
   const waiting = [...visibleMounts(table).values()].filter(
     ({ mayHang, type }) => mayHang || type === 'autofs',

@@ -1,6 +1,6 @@
 /**
- * The variables of the node's environment that commands receive: search path, home directory, language and time
- * zone, and on request the variables that send downloads through a site's proxy.
+ * The variables of the node's environment that commands receive: search path, home directory, language and
+ * time zone, and on request the variables that send downloads through a site's proxy.
  */
 
 import { unescape as percentDecoded } from 'node:querystring';

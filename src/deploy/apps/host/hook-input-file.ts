@@ -1,7 +1,7 @@
 /**
- * Provides a command's standard input as an unnamed in-memory file. Node would use a socket, which cannot be opened
- * as `/dev/stdin` and breaks when the reader exits early. Only used with a memory file system, because secret values
- * must not reach a disk.
+ * Provides a command's standard input as an unnamed in-memory file. Node would use a socket, which cannot be
+ * opened as `/dev/stdin` and breaks when the reader exits early. Only used with a memory file system, because
+ * secret values must not reach a disk.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { closeSync, constants, fchownSync, openSync, rmSync, writeSync } from 'node:fs';
@@ -14,7 +14,9 @@ export function inputNameOf(mark: string): string {
   return `/grove-${createHash('sha256').update(mark).digest('hex').slice(0, 24)}`;
 }
 
-/** Opens a file descriptor with these bytes, which the caller closes; null where no memory file system exists. */
+/**
+ * Opens a file descriptor with these bytes, which the caller closes; null where no memory file system exists.
+ */
 export function openInputFile(
   bytes: Uint8Array,
   memoryDirectory: string,

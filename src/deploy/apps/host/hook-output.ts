@@ -60,10 +60,16 @@ export class HookOutput {
   }
 }
 
-/** A longer line loses its beginning. The longest line of a service's output, 48 KiB, takes a fifth of this in the journal's JSON. */
+/**
+ * A longer line loses its beginning. The longest line of a service's output, 48 KiB, takes a fifth of this in
+ * the journal's JSON.
+ */
 const lineBytesMax = 1_048_576;
 
-/** Gives a function that takes the chunks of one stream, and returns what `map` makes of the lines that each chunk completes. */
+/**
+ * Gives a function that takes the chunks of one stream, and returns what `map` makes of the lines that each
+ * chunk completes.
+ */
 export function mappingLines(map: (line: string) => string): (chunk: Buffer) => Buffer {
   let unfinished = Buffer.alloc(0);
   return (chunk) => {
@@ -74,13 +80,19 @@ export function mappingLines(map: (line: string) => string): (chunk: Buffer) => 
   };
 }
 
-/** Comes before secrets are hidden, because a program may change the colour within one. `grep` and `tput` add the other two codes. */
+/**
+ * Comes before secrets are hidden, because a program may change the colour within one. `grep` and `tput` add
+ * the other two codes.
+ */
 function withoutColours(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: each code begins with ESC
   return text.replace(/\x1b(\[[\d;:]*m|\[K|\(B)/g, '');
 }
 
-/** Without a secret's beginning at the end of `shown`. The longest counts, because the mark for a shorter one would conceal it. */
+/**
+ * Without a secret's beginning at the end of `shown`. The longest counts, because the mark for a shorter one
+ * would conceal it.
+ */
 function withoutBegun(shown: string, secrets: readonly string[]): string {
   const length = longest(shown, secrets, (secret, count) => shown.endsWith(secret.slice(0, count)));
   return length === 0 ? shown : shown.slice(0, -length) + secretMark;

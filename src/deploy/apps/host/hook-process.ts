@@ -1,6 +1,6 @@
 /**
- * One process of a run: it starts the program in its own process group, writes its input, reads its output, and
- * kills the group after the time limit.
+ * One process of a run: it starts the program in its own process group, writes its input, reads its output,
+ * and kills the group after the time limit.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync } from 'node:fs';
@@ -14,8 +14,8 @@ import { killMarked, signalQuietly } from './leftover-processes.ts';
 import { startFailure } from './start-failure.ts';
 
 /**
- * After reading this many bytes without a break, reading pauses, so that a program with endless output does not
- * block the node.
+ * After reading this many bytes without a break, reading pauses, so that a program with endless output does
+ * not block the node.
  */
 const readBurstBytesMax = 1_048_576;
 const readPauseMs = 50;
@@ -84,8 +84,8 @@ export class HookProcess {
       const child = spawn(program, words, {
         cwd: workingDirectory ?? '/',
         env: options.environment,
-        // A new session and process group, so that all its processes can be signalled together and none can read the
-        // terminal.
+        // A new session and process group, so that all its processes can be signalled together and none can
+        // read the terminal.
         detached: true,
         shell: false,
         stdio: [input ?? 'pipe', 'pipe', 'pipe'],
@@ -97,7 +97,8 @@ export class HookProcess {
       });
       child.once('exit', (code, signal) => this.#exited(code, signal));
       child.once('close', () => this.#closed());
-      // Nothing to do when standard input is a file. A program need not read its input: EPIPE and ECONNRESET are its good right.
+      // Nothing to do when standard input is a file. A program need not read its input: EPIPE and ECONNRESET
+      // are its good right.
       child.stdin?.on('error', () => child.stdin?.destroy());
       child.stdin?.end(this.#run.stdin);
       this.#read(child);
@@ -157,8 +158,8 @@ export class HookProcess {
   }
 
   /**
-   * SIGKILL had no effect, because the process hangs in the kernel or belongs to another user. The run ends without
-   * it.
+   * SIGKILL had no effect, because the process hangs in the kernel or belongs to another user. The run ends
+   * without it.
    */
   #abandon(): void {
     this.#end = { code: null, signal: null };
@@ -178,19 +179,23 @@ export class HookProcess {
     this.#child.stdin?.destroy();
     this.#child.stdout?.resume();
     this.#child.stderr?.resume();
-    // On a busy node the timer can be due before the pipes were read once. Node reads them before it runs an immediate.
+    // On a busy node the timer can be due before the pipes were read once. Node reads them before it runs an
+    // immediate.
     this.#after(hookDrainMs, () => setImmediate(() => this.#drained()));
   }
 
   /**
-   * All output is closed. A remaining process may be a daemon that is leaving the group, so it gets a little time.
+   * All output is closed. A remaining process may be a daemon that is leaving the group, so it gets a little
+   * time.
    */
   #closed(): void {
     this.#isClosed = true;
     if (this.#isStopping || !this.#signalGroup(0)) this.#finish();
   }
 
-  /** The program has exited and its output was read, so the run ends without waiting for background processes. */
+  /**
+   * The program has exited and its output was read, so the run ends without waiting for background processes.
+   */
   #drained(): void {
     if (this.#isOver) return;
     this.#leftBehind = this.#signalGroup('SIGKILL') || !this.#isClosed || this.#leftBehind;

@@ -13,8 +13,8 @@ export interface HookRunnerOptions {
   /** The node's own; only what is harmless of it reaches a command. */
   readonly environment: Environment;
   /**
-   * Marks the runs of this node among those of other nodes on the machine: its fingerprint. Letters, digits and
-   * hyphens.
+   * Marks the runs of this node among those of other nodes on the machine: its fingerprint. Letters, digits
+   * and hyphens.
    */
   readonly node: string;
   /** A file system in memory, where standard input may lie; anywhere else it is a socket. */

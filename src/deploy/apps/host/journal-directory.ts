@@ -1,4 +1,7 @@
-/** The journal of each app: its earlier and its last good files, sealed, from which a change is undone also after a crash. */
+/**
+ * The journal of each app: its earlier and its last good files, sealed, from which a change is undone also
+ * after a crash.
+ */
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';

@@ -1,7 +1,8 @@
 /**
- * Copies changes made by others before the node overwrites a file of an app. The copies are in `overwritten/APP` of
- * the data directory, named after time and file. `overwritten/.APP` lists the targets at which a carried file has replaced the site's
- * content. That may be a service's data, so those copies have further rules.
+ * Copies changes made by others before the node overwrites a file of an app. The copies are in
+ * `overwritten/APP` of the data directory, named after time and file. `overwritten/.APP` lists the targets at
+ * which a carried file has replaced the site's content. That may be a service's data, so those copies have
+ * further rules.
  */
 import { appendFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { type FileHandle, mkdir, open, readFile, rm } from 'node:fs/promises';
@@ -16,7 +17,9 @@ const setAsideMs = 30 * 86_400_000;
 export const setAsideBytesMax = 2_147_483_648;
 /** Secrets are searched for in memory. A larger content is stored as it is, and no request returns it. */
 const searchedBytesMax = 8_388_608;
-/** In the name of a binary copy that may have a secret, and that no request returns. No other name has a `+`. */
+/**
+ * In the name of a binary copy that may have a secret, and that no request returns. No other name has a `+`.
+ */
 const secretTag = 'secret+';
 const freeBytesMin = 200 * 1_048_576;
 /** Of the file's own name: the whole must fit a file system's 255 bytes. */
@@ -44,7 +47,10 @@ export class KeptFiles {
     this.#now = now;
   }
 
-  /** On the disk, mode 0600 and without secrets, when it resolves. Returns its path. Throws what the file system throws. */
+  /**
+   * On the disk, mode 0600 and without secrets, when it resolves. Returns its path. Throws what the file
+   * system throws.
+   */
   async keep(app: string, target: string, bytes: Buffer, secrets: CopySecrets): Promise<string> {
     const path = this.#newPath(app, endingOf(target));
     await writePrivately(path, (file) => file.writeFile(copyWithoutSecrets(bytes, secrets)));
@@ -55,8 +61,9 @@ export class KeptFiles {
 
   // g[impl copies.set-aside]
   /**
-   * As `keep`, for the content that a carried file replaces, which `read` gives part by part. Call `tidy` after the last file.
-   * Binary content keeps its secrets, because a cut would destroy a database. `secrets` null: they are unknown, and nothing is hidden.
+   * As `keep`, for the content that a carried file replaces, which `read` gives part by part. Call `tidy`
+   * after the last file. Binary content keeps its secrets, because a cut would destroy a database. `secrets`
+   * null: they are unknown, and nothing is hidden.
    */
   async setAside(
     app: string,
@@ -100,7 +107,10 @@ export class KeptFiles {
   }
 
   // g[impl copies.set-aside]
-  /** Deletes the copies that have expired. Returns the targets whose content was set aside in the last 30 days, newest first. */
+  /**
+   * Deletes the copies that have expired. Returns the targets whose content was set aside in the last 30
+   * days, newest first.
+   */
   tidy(app: string): readonly string[] {
     const copies = this.#copies(app);
     const recent = new Map<string, { readonly newest: string; readonly first: string }>();
@@ -128,7 +138,9 @@ export class KeptFiles {
     return this.#copies(app).map((copy) => ({ ...copy, bytes: statSync(copy.path).size }));
   }
 
-  /** The content of a kept copy; null when the app has no copy with this name, or that copy may hold secrets. */
+  /**
+   * The content of a kept copy; null when the app has no copy with this name, or that copy may hold secrets.
+   */
   async read(app: string, name: string): Promise<Buffer | null> {
     const found = (await this.list(app)).find((file) => file.name === name);
     const isUnsearched = found?.target !== undefined && found.bytes > searchedBytesMax;

@@ -7,8 +7,9 @@ import { appsIn, readIfThere, writePrivately } from './state-files.ts';
 
 // g[impl copies.work]
 /**
- * `APP.json` has all entries as they once were, and each line of `APP.log` the changes of one later write. A line begins with the hash
- * of that `APP.json`, so the lines that a crash leaves beside a newer one do not count.
+ * `APP.json` has all entries as they once were, and each line of `APP.log` the changes of one later write. A
+ * line begins with the hash of that `APP.json`, so the lines that a crash leaves beside a newer one do not
+ * count.
  */
 export function openLedger(directory: string): FileLedger {
   const stored = (app: string) => {

@@ -1,4 +1,7 @@
-/** Files with a secret that every user can read. An earlier release wrote them, or somebody has opened them since. */
+/**
+ * Files with a secret that every user can read. An earlier release wrote them, or somebody has opened them
+ * since.
+ */
 import type { Problem } from '../../../node/operator/index.ts';
 import { problemOf } from '../../../node/protocol/index.ts';
 import type { DeployStore } from '../../ports.ts';
@@ -7,7 +10,10 @@ import { isOpen } from './replace-file.ts';
 
 const filesMax = 10;
 
-/** A directory above such a file may shut other users out. A report must touch no file, so the directories are looked at in the background. */
+/**
+ * A directory above such a file may shut other users out. A report must touch no file, so the directories are
+ * looked at in the background.
+ */
 export class OpenSecrets {
   readonly #store: DeployStore;
   readonly #changed: () => void;

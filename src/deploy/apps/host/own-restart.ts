@@ -1,4 +1,7 @@
-/** Commands that have the service manager restart this node: they end the node, and would do so again at each try. */
+/**
+ * Commands that have the service manager restart this node: they end the node, and would do so again at each
+ * try.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { orElse, readBytesUpTo } from '../../../support/files/index.ts';
@@ -10,8 +13,9 @@ const managers = /^(?:.*\/)?(?:systemctl|service|rc-service)$/;
 const restartActions = /^(?:restart|try-restart|reload-or-restart|force-reload)$/;
 
 /**
- * Whether a command restarts one of the units, in its own words or in a script that it names. Checks each command of a
- * shell script. `units` are names without `.service`, and `path` is where programs are looked for.
+ * Whether a command restarts one of the units, in its own words or in a script that it names. Checks each
+ * command of a shell script. `units` are names without `.service`, and `path` is where programs are looked
+ * for.
  */
 export function restartsOneOf(units: readonly string[], command: readonly string[], path: string): boolean {
   return restarts(units, command.join(' ')) || scriptsOf(command, path).some((text) => restarts(units, text));

@@ -1,7 +1,7 @@
 /**
- * Starts a command of root as another user. Node's own `uid` option drops the user's further groups, and `runuser` stays
- * between the node and the command, so util-linux's `setpriv` does it. Each program on the way replaces itself with the next,
- * which leaves exit codes, signals and the time limit as for any command.
+ * Starts a command of root as another user. Node's own `uid` option drops the user's further groups, and
+ * `runuser` stays between the node and the command, so util-linux's `setpriv` does it. Each program on the
+ * way replaces itself with the next, which leaves exit codes, signals and the time limit as for any command.
  */
 import { findAccount } from '../../../support/files/index.ts';
 import type { HookRun, HookStartFailure } from '../../ports.ts';

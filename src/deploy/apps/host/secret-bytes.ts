@@ -1,4 +1,7 @@
-/** Hides secrets in bytes, which may be no valid text: the output of a command, or a file that somebody edited. */
+/**
+ * Hides secrets in bytes, which may be no valid text: the output of a command, or a file that somebody
+ * edited.
+ */
 import {
   decodedForms,
   hideForms,
@@ -8,9 +11,14 @@ import {
 import { hideEarlierSecrets, hideOtherLines } from '../rules/index.ts';
 
 export interface CopySecrets {
-  /** The present and earlier values of the app's secret params; null when the app has secrets and their values are unavailable. */
+  /**
+   * The present and earlier values of the app's secret params; null when the app has secrets and their values
+   * are unavailable.
+   */
   readonly secrets: readonly string[] | null;
-  /** The next content, if the node last wrote the file with other values; null for a repair or a first write. */
+  /**
+   * The next content, if the node last wrote the file with other values; null for a repair or a first write.
+   */
   readonly wanted: Buffer | null;
 }
 

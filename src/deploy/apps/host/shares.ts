@@ -1,4 +1,7 @@
-/** Network shares and FUSE mounts. Every call on a share blocks while its server is off, so shares are recognised from the mount table. */
+/**
+ * Network shares and FUSE mounts. Every call on a share blocks while its server is off, so shares are
+ * recognised from the mount table.
+ */
 
 import { lstatSync, readlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -14,7 +17,10 @@ let points: ReadonlySet<string> | null = null;
 
 let mayWait = false;
 
-/** For the helper and for workers. They treat a share as any disk, because they must know where its links lead. */
+/**
+ * For the helper and for workers. They treat a share as any disk, because they must know where its links
+ * lead.
+ */
 export function waitForShares(): void {
   mayWait = true;
 }
@@ -25,7 +31,10 @@ function currentPoints(): ReadonlySet<string> {
   return points;
 }
 
-/** Null for a path that enters no share. Otherwise the innermost mount point, and the path with the links before the first share resolved. */
+/**
+ * Null for a path that enters no share. Otherwise the innermost mount point, and the path with the links
+ * before the first share resolved.
+ */
 export function shareOf(path: string): { readonly point: string; readonly path: string } | null {
   const points = currentPoints();
   const names = points.size === 0 ? [] : path.split('/');
@@ -49,7 +58,9 @@ function innermostShare(points: ReadonlySet<string>, path: string, outer: string
   return { point: point === '/' ? outer : point, path };
 }
 
-/** The mount points of the shares that these paths enter. A machine without shares does not ask for the paths. */
+/**
+ * The mount points of the shares that these paths enter. A machine without shares does not ask for the paths.
+ */
 export function sharesAmong(paths: () => readonly string[]): readonly string[] {
   if (currentPoints().size === 0) return [];
   const absolute = [...new Set(paths())].filter((path) => path.startsWith('/'));

@@ -34,7 +34,8 @@ export function startFailure(error: unknown, run: HookRun, searchPath?: string):
     const message = `the working directory ${show(directory)} does not exist, or is closed to the node`;
     return { kind: 'bad_directory', message };
   }
-  // The system also says "permission denied" of a missing program, when a directory of PATH is closed to the node.
+  // The system also says "permission denied" of a missing program, when a directory of PATH is closed to the
+  // node.
   switch (code === 'EACCES' && isMissingFrom(searchPath, run) ? 'ENOENT' : code) {
     case 'ENOENT':
     case 'ENOTDIR':
@@ -66,7 +67,10 @@ export function startFailure(error: unknown, run: HookRun, searchPath?: string):
   }
 }
 
-/** For a run that another program starts, which would report a missing program or directory only by an exit code. */
+/**
+ * For a run that another program starts, which would report a missing program or directory only by an exit
+ * code.
+ */
 export function missingPart(run: HookRun, searchPath?: string): HookStartFailure | null {
   const [program = ''] = run.command;
   const isThere = program.includes('/') ? existsSync(program) : !isMissingFrom(searchPath, run);

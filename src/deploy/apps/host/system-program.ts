@@ -1,4 +1,6 @@
-/** Runs a program of the system, such as `systemctl`, as a step of an app, and puts its failure into words. */
+/**
+ * Runs a program of the system, such as `systemctl`, as a step of an app, and puts its failure into words.
+ */
 
 import type { ActionFailure, Done, HookEnd, HookRunner } from '../../ports.ts';
 import { reportsDeniedRights } from '../rules/index.ts';

@@ -1,6 +1,7 @@
 /**
- * The machine's time zones, found as the C library finds them, so that local time is what `date` shows. Node differs: it reads the
- * zone once, goes by the name of a link and not by the file, knows no POSIX rules, and has zone data of its own age.
+ * The machine's time zones, found as the C library finds them, so that local time is what `date` shows. Node
+ * differs: it reads the zone once, goes by the name of a link and not by the file, knows no POSIX rules, and
+ * has zone data of its own age.
  */
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
@@ -24,7 +25,9 @@ export function systemTimeZone(
   return zoneInFile(resolve(directory, name)) ?? readZoneRule(name) ?? ofNode() ?? (() => 0);
 }
 
-/** A zone such as `Europe/Berlin`, from Node's data if the machine lacks its file. Null for an unknown one. */
+/**
+ * A zone such as `Europe/Berlin`, from Node's data if the machine lacks its file. Null for an unknown one.
+ */
 export function namedZone(name: string): UtcOffset | null {
   return (
     zoneInFile(resolve(zonesDirectory, name)) ?? (isTimeZone(name) ? (atMs) => utcOffsetMs(atMs, name) : null)

@@ -23,14 +23,20 @@ export async function unitStanding(
   return { ok: true, result: isKnown && (await isStopped(runner, request)) ? 'stopped' : 'unknown' };
 }
 
-/** A unit of type oneshot is inactive once it has done its work; one that starts or stops just now will be another in a moment. */
+/**
+ * A unit of type oneshot is inactive once it has done its work; one that starts or stops just now will be
+ * another in a moment.
+ */
 async function isStopped(runner: HookRunner, request: UnitRequest): Promise<boolean> {
   const lines = await show(runner, request, ['Type', 'ActiveState']);
   const isInactive = lines.includes('ActiveState=inactive') || lines.includes('ActiveState=failed');
   return isInactive && !lines.includes('Type=oneshot');
 }
 
-/** systemd gives each start of a unit a new id. A timer may start a unit of type oneshot at any time, which is no restart. */
+/**
+ * systemd gives each start of a unit a new id. A timer may start a unit of type oneshot at any time, which is
+ * no restart.
+ */
 export async function unitInvocation(
   runner: HookRunner,
   request: Pick<UnitRequest, 'id' | 'unit'>,

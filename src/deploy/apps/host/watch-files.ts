@@ -1,6 +1,6 @@
 /**
- * Watches files through their directories and reports possible changes. Events can be missing, for example when a
- * directory is replaced, so callers also compare the files at intervals.
+ * Watches files through their directories and reports possible changes. Events can be missing, for example
+ * when a directory is replaced, so callers also compare the files at intervals.
  */
 
 import { type FSWatcher, watch } from 'node:fs';

@@ -1,6 +1,7 @@
 /**
- * The events around apps: from operators and the supervisor to the apps actor, and from there to the machine of each app
- * and back. None of them holds the value of a param: values stay in the store, and with the pending requests.
+ * The events around apps: from operators and the supervisor to the apps actor, and from there to the machine
+ * of each app and back. None of them holds the value of a param: values stay in the store, and with the
+ * pending requests.
  */
 
 import type { Json, Refusal, Result } from '../../../node/protocol/index.ts';
@@ -41,7 +42,10 @@ export interface AppSeed {
   readonly app: string;
   /** The stored phase. Default: `settled`. */
   readonly phase?: AppPhase['is'];
-  /** The node's last process ended during work on this app. `operation` is the id of the interrupted operation. */
+  /**
+   * The node's last process ended during work on this app. `operation` is the id of the interrupted
+   * operation.
+   */
   readonly unfinished?: { readonly operation: number | null };
   readonly installed: boolean;
   /** Operations begun to apply the app's newest values. */
@@ -62,7 +66,9 @@ export interface WaitingParam {
 }
 
 // Operator → supervisor → apps → registry or app.
-/** A request of an operator about an app. Its values are stored under the request's id, outside the events. */
+/**
+ * A request of an operator about an app. Its values are stored under the request's id, outside the events.
+ */
 export type AppRequest = {
   readonly type: 'app.request';
   readonly requestId: string;
@@ -103,7 +109,10 @@ type PendingFound = {
   readonly type: 'pending.found';
   readonly apps: readonly { readonly app: string; readonly params: readonly WaitingParam[] }[];
 };
-/** The registry read an app for which the apps actor has to start a machine, because the app is new or its machine failed. */
+/**
+ * The registry read an app for which the apps actor has to start a machine, because the app is new or its
+ * machine failed.
+ */
 type AppFound = { readonly type: 'app.found'; readonly seed: AppSeed };
 /** The grove assigns a definition that its app has not taken, and the verifier may have a new answer. */
 export type OffersDue = { readonly type: 'offers.due' };

@@ -1,7 +1,7 @@
 /**
- * The apps actor: it runs a machine for each app of this node, routes requests to them, and after a payload with
- * changed params wakes the apps with waiting mappings. Slow apps do not delay others. It also has the signed
- * definitions that the grove assigns verified, and offers refused ones again.
+ * The apps actor: it runs a machine for each app of this node, routes requests to them, and after a payload
+ * with changed params wakes the apps with waiting mappings. Slow apps do not delay others. It also has the
+ * signed definitions that the grove assigns verified, and offers refused ones again.
  */
 
 import { type AnyActorRef, setup } from 'xstate';
@@ -91,8 +91,8 @@ export const appsMachine = base
         if (event.type === 'app.request') enqueue.sendTo(toSupervisor, settledAsUnknown(event));
       }),
       // g[impl apps.read-first]
-      // Refuses requests until the stored apps are read. A new operation would otherwise be mistaken for one that a
-      // killed process left running.
+      // Refuses requests until the stored apps are read. A new operation would otherwise be mistaken for one
+      // that a killed process left running.
       refuseUnread: base.enqueueActions(({ event, enqueue }) => {
         if (event.type !== 'app.request') return;
         const message =

@@ -1,7 +1,8 @@
 /**
- * Schedules the health checks of one app. The app sets the pace: on probation the probes follow each other quickly, until they have
- * passed for long enough, and routine checks run as often as `every` or a trial says. Every wait is a delay of this chart, and its
- * checker runs the commands and keeps their record. This actor undoes nothing: it reports results to the app.
+ * Schedules the health checks of one app. The app sets the pace: on probation the probes follow each other
+ * quickly, until they have passed for long enough, and routine checks run as often as `every` or a trial
+ * says. Every wait is a delay of this chart, and its checker runs the commands and keeps their record. This
+ * actor undoes nothing: it reports results to the app.
  */
 import { setup } from 'xstate';
 import { expectType } from '../../../../machines/changes.ts';
@@ -132,14 +133,16 @@ export const healthMachine = base
             { target: '.idle', actions: 'notePlan' },
           ],
           // g[impl retry.unhealthy]
-          // The check comes first, so that a dead service is started without a visit, and one that has recovered is not restarted.
+          // The check comes first, so that a dead service is started without a visit, and one that has
+          // recovered is not restarted.
           'retry.asked': { guard: 'isInDoubt', target: '.idle', actions: ['beginRetry', 'plan'] },
           'check.blocked': '.blocked',
         },
         initial: 'idle',
         states: {
           idle: {},
-          // Even a due check waits for a timer, so that it does not delay an operation that starts in the same turn of the event loop.
+          // Even a due check waits for a timer, so that it does not delay an operation that starts in the
+          // same turn of the event loop.
           waiting: { after: { pause: 'checking' } },
           // g[impl report.check-bounded]
           checking: {

@@ -1,12 +1,15 @@
 /**
- * One app of this node, in the phases through which a state is put in force, judged, and undone if it does not work. This actor
- * alone writes the app's phase. Its worker proposes steps, and its health actor and the file watch send findings.
+ * One app of this node, in the phases through which a state is put in force, judged, and undone if it does
+ * not work. This actor alone writes the app's phase. Its worker proposes steps, and its health actor and the
+ * file watch send findings.
  *
- * A phase must survive a power cut, and a full disk may refuse it. So the app stores first and moves afterwards, within one step of
- * its own: the rules name the events that have happened, `phaseAfter` computes the resulting phase, that phase is stored, and the
- * events are raised. When the store fails, nothing is raised, and the proposer tries again.
+ * A phase must survive a power cut, and a full disk may refuse it. So the app stores first and moves
+ * afterwards, within one step of its own: the rules name the events that have happened, `phaseAfter` computes
+ * the resulting phase, that phase is stored, and the events are raised. When the store fails, nothing is
+ * raised, and the proposer tries again.
  *
- * What must always hold: the state of this chart is the stored phase. A step without a transition is not stored, and fails the actor.
+ * What must always hold: the state of this chart is the stored phase. A step without a transition is not
+ * stored, and fails the actor.
  */
 import { type AnyMachineSnapshot, setup, transition } from 'xstate';
 import { expectType } from '../../../../machines/changes.ts';
@@ -30,7 +33,9 @@ import { activePhase, isProbing, isUndoDue } from './worker-steps.ts';
 
 export interface PhaseContext {
   readonly seed: AppSeed;
-  /** Where `resuming` leads: the stored phase at a start, and later the phase in which the app was stopped. */
+  /**
+   * Where `resuming` leads: the stored phase at a start, and later the phase in which the app was stopped.
+   */
   readonly resumes: AppPhase['is'];
   readonly pace: HealthPace;
   /** The time that the running probation had when its probes began. */
@@ -92,7 +97,10 @@ const base = setup({
   delays: { within: ({ context }) => context.withinMs, healthRestart: appDelays.healthRestart },
 });
 
-/** The transitions out of `undoing` and `mending`, which restore the last good state. Both phases include their own probation. */
+/**
+ * The transitions out of `undoing` and `mending`, which restore the last good state. Both phases include
+ * their own probation.
+ */
 const undoEnds = {
   'undo.succeeded': [{ guard: 'isBad', target: 'undone' }, { target: 'settled' }],
   'change.superseded': 'settled',
@@ -162,7 +170,8 @@ export const phaseMachine = base
       'xstate.error.actor.health': { actions: 'replaceHealthLater' },
       'health.restart': { actions: 'startHealth' },
 
-      // Newer values and operators do not wait for the end of a phase. Only a change that can be undone passes through `changing`.
+      // Newer values and operators do not wait for the end of a phase. Only a change that can be undone
+      // passes through `changing`.
       'change.began': '.changing',
       'repair.began': '.repairing',
       'change.applied': [{ guard: 'isTried', target: '.baking' }, { target: '.settled' }],
@@ -181,7 +190,8 @@ export const phaseMachine = base
       },
       settled: {
         on: {
-          // Needed only in `settled`: in other phases the retry runs the app anyway, or an unhealthy trial is undone.
+          // Needed only in `settled`: in other phases the retry runs the app anyway, or an unhealthy trial is
+          // undone.
           'retry.check-failed': { actions: 'storeFinding' },
           'files.drifted': 'mending',
           'trial.found': 'baking',
@@ -204,7 +214,8 @@ export const phaseMachine = base
         },
       },
       // g[impl change.tried-undone]
-      // The member undoes a tried value by itself, because the leader may be off. In no other phase does a failed check undo anything.
+      // The member undoes a tried value by itself, because the leader may be off. In no other phase does a
+      // failed check undo anything.
       baking: {
         on: {
           'health.failed': { actions: 'judgeBad' },

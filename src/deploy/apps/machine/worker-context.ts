@@ -1,6 +1,6 @@
 /**
- * The context and events of an app's worker, and the answers of its actors. All of it is plain JSON without param
- * values.
+ * The context and events of an app's worker, and the answers of its actors. All of it is plain JSON without
+ * param values.
  */
 
 import type { Json, Refusal } from '../../../node/protocol/types.ts';
@@ -59,7 +59,9 @@ export type ChangeDone = {
 } /** The change is stored. `operation` has to run next, unless it is null. */ & (
   | {
       readonly type: 'change.made';
-      /** The leader's retry or assignment still waits after this request, so another decision has to follow. */
+      /**
+       * The leader's retry or assignment still waits after this request, so another decision has to follow.
+       */
       readonly leavesWork?: true;
       /** The operation is the `prepare` before an installation. */
       readonly leavesInstall?: true;
@@ -84,7 +86,10 @@ export type ChangeDone = {
 export type RunInput = { readonly app: string; readonly operation: AppOperation };
 /** Sent to the running operation when an operator cancels it. */
 export type OperationCancel = { readonly type: 'operation.cancel' };
-/** Sent to a running `prepare`, which ends if a newer definition or a retry has come, by this request or from the grove. */
+/**
+ * Sent to a running `prepare`, which ends if a newer definition or a retry has come, by this request or from
+ * the grove.
+ */
 export type OperationReview = { readonly type: 'operation.review'; readonly requestId: string | null };
 /** The request brings nothing that ends the running `prepare`. */
 export type OperationKept = { readonly type: 'operation.kept' };

@@ -1,7 +1,8 @@
 /**
- * The worker of one app does one thing at a time: it decides, runs what was decided, and records how that ended. Changes by
- * operators and by the grove take the same path through `deciding`. During an operation a request of an operator is refused, and
- * a change of the grove waits. The worker's actors write no phase: each proposes its step to the app.
+ * The worker of one app does one thing at a time: it decides, runs what was decided, and records how that
+ * ended. Changes by operators and by the grove take the same path through `deciding`. During an operation a
+ * request of an operator is refused, and a change of the grove waits. The worker's actors write no phase:
+ * each proposes its step to the app.
  */
 import { setup } from 'xstate';
 import { actorOfNode } from '../../../../machines/actor-of-node.ts';
@@ -146,8 +147,8 @@ export const workerMachine = base
         },
       },
       // g[impl actuation.leftovers]
-      // Commands left running by a killed process are stopped first. Otherwise an old command could finish last and
-      // restore old values.
+      // Commands left running by a killed process are stopped first. Otherwise an old command could finish
+      // last and restore old values.
       recovering: {
         invoke: {
           src: 'stopLeftovers',

@@ -1,4 +1,6 @@
-/** The steps of an app's worker: pure functions that turn context and event into a new context and messages. */
+/**
+ * The steps of an app's worker: pure functions that turn context and event into a new context and messages.
+ */
 
 import { changing, type Step, sending } from '../../../../machines/step.ts';
 import type { Refusal } from '../../../node/protocol/types.ts';
@@ -75,8 +77,8 @@ export function acceptCancel(_context: AppContext, request: AppRequest): AppStep
 
 // g[impl actuation.deferral]
 /**
- * The app is busy, so changed grove params wait. Only the newest value of each param will be used. Each change is
- * reported once; a lower number is a change too, because another grove starts its numbers anew.
+ * The app is busy, so changed grove params wait. Only the newest value of each param will be used. Each
+ * change is reported once; a lower number is a change too, because another grove starts its numbers anew.
  */
 export function deferWork({ app, heard }: AppContext, { params }: AppWork): AppStep {
   const fresh = params.filter(({ appParam, seq }) => heard[appParam] !== seq);
@@ -109,8 +111,8 @@ export function notePostponed(_context: AppContext, done: Of<ChangeDone, 'change
 }
 
 /**
- * A refused request leaves the waiting work as it was. Without a request, the refusal concerns an installation that
- * cannot run.
+ * A refused request leaves the waiting work as it was. Without a request, the refusal concerns an
+ * installation that cannot run.
  */
 export function noteRefused(
   { request, timedPhase: before }: AppContext,
@@ -153,7 +155,8 @@ export function noteRecorded(
   }
   if (succeeded)
     return { changes: { ...over, attempts: isOver(timedPhase) ? 0 : attempts, installed: true }, effects };
-  // No back-off for a failed installation, which only an operator repeats, or before an undo, which starts at once.
+  // No back-off for a failed installation, which only an operator repeats, or before an undo, which starts at
+  // once.
   return {
     changes: { ...over, failed: operation?.kind !== 'install' && !held && isOver(timedPhase) },
     effects,
@@ -187,7 +190,8 @@ export function noteRemoved(
   { events }: Of<RemoveDone, 'app.removed'>,
 ): AppStep {
   const answer = settled(request, { ok: true, value: {} });
-  // The operator who removed the app is answered first. Other waiting requests are refused, because the app is removed.
+  // The operator who removed the app is answered first. Other waiting requests are refused, because the app
+  // is removed.
   return sending(...happened(events), ...answer, { type: 'app.gone', app });
 }
 
@@ -200,8 +204,8 @@ export function noteRemoveFailed(
 
 // g[impl change.beside-prepare]
 /**
- * A failing `prepare` keeps its back-off after a repair. If `prepare` itself stops the service, an immediate retry
- * would cause a loop of repairs.
+ * A failing `prepare` keeps its back-off after a repair. If `prepare` itself stops the service, an immediate
+ * retry would cause a loop of repairs.
  */
 function awaitsPrepare(timedPhase: TimedPhase | null): boolean {
   return activePhase(timedPhase) === 'settled' && timedPhase?.isRetried === true;

@@ -2,8 +2,8 @@
 import ignore from 'ignore';
 
 /**
- * Whether the patterns match a path, or a directory above it. The path is relative to the source's directory, and ends with `/` if it
- * is a directory. Case counts, as on the members' file systems.
+ * Whether the patterns match a path, or a directory above it. The path is relative to the source's directory,
+ * and ends with `/` if it is a directory. Case counts, as on the members' file systems.
  */
 export function pathMatcher(patterns: readonly string[] = []): (path: string) => boolean {
   if (patterns.length === 0) return () => false;

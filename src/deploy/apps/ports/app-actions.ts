@@ -1,10 +1,10 @@
 /**
- * The port for actions of apps that need no script: rendering a file, signalling a process, restarting a systemd
- * unit.
+ * The port for actions of apps that need no script: rendering a file, signalling a process, restarting a
+ * systemd unit.
  *
- * Promises of every implementation: no method throws. `done` is called exactly once, never inside the call that
- * registered it, and never after the returned cancel function, which is idempotent. A cancelled action may still
- * finish, completely or not at all.
+ * Promises of every implementation: no method throws. `done` is called exactly once, never inside the call
+ * that registered it, and never after the returned cancel function, which is idempotent. A cancelled action
+ * may still finish, completely or not at all.
  */
 
 import type { AppRender, AppRestart, AppSignal, AppValues } from '../rules/app-types.ts';
@@ -30,7 +30,10 @@ export interface ActionFailure {
     | 'exit'
     | 'timeout'
     | 'shutting_down';
-  /** Printable, names the file, the template's line and the param, says what an operator can do. Never holds a value. */
+  /**
+   * Printable, names the file, the template's line and the param, says what an operator can do. Never holds a
+   * value.
+   */
   readonly message: string;
   /** The same step may succeed for a user with more rights. */
   readonly mayLackRights?: true;
@@ -46,13 +49,15 @@ export interface RenderRequest {
   readonly render: AppRender;
   readonly values: AppValues;
   /**
-   * Names of secret params. A new file that contains one gets mode 0600 unless a mode is given; other new files get
-   * 0644.
+   * Names of secret params. A new file that contains one gets mode 0600 unless a mode is given; other new
+   * files get 0644.
    */
   readonly secretNames: readonly string[];
   /** The file as the node last wrote or verified it; null when it never did. */
   readonly known: AppFileRow | null;
-  /** Changes with everything that a file is made of but its template file: the app's definition and values. */
+  /**
+   * Changes with everything that a file is made of but its template file: the app's definition and values.
+   */
   readonly stamp: string;
 }
 
@@ -133,7 +138,10 @@ export type FileComparison =
       /** Null: there is none. May hold secrets, as `wanted` may. */
       readonly found: string | null;
       readonly wanted: string;
-      /** The file and its template as they are now. Absent where nobody needs to tell one difference from the next. */
+      /**
+       * The file and its template as they are now. Absent where nobody needs to tell one difference from the
+       * next.
+       */
       readonly file?: AppFileRow;
     };
 
@@ -142,7 +150,9 @@ export interface RestartRequest extends Pick<HookRun, 'id'> {
 }
 
 export interface ReloadRequest extends Pick<HookRun, 'id'> {
-  /** The unit about which systemd is asked whether its files have changed. Null: reload without that question. */
+  /**
+   * The unit about which systemd is asked whether its files have changed. Null: reload without that question.
+   */
   readonly unit: string | null;
 }
 
@@ -172,33 +182,39 @@ export interface AppActions {
   stageFile(request: StageRequest, done: Done<string>): () => void;
   /**
    * Writes the content to the target. Readers see the complete old or the complete new file, also after a
-   * power loss, unless the file cannot be replaced by renaming. Access list, security label and an owner that is not named stay, or
-   * nothing is written. A symbolic link as target is refused. `changed` is false when the file already had the right
-   * content; when it is true, the file is on the disk.
+   * power loss, unless the file cannot be replaced by renaming. Access list, security label and an owner that
+   * is not named stay, or nothing is written. A symbolic link as target is refused. `changed` is false when
+   * the file already had the right content; when it is true, the file is on the disk.
    */
   putFile(request: PutRequest, done: Done<RenderResult>): () => void;
   /** Compares the target with what template and values say, and writes nothing. */
   compareFile(request: RenderRequest, done: Done<FileComparison>): () => void;
   /**
-   * Calls `changed` with the path of a file that may have been written, as far as the system reports it. Returns a
-   * function that ends the watch.
+   * Calls `changed` with the path of a file that may have been written, as far as the system reports it.
+   * Returns a function that ends the watch.
    */
   watchFiles(paths: readonly string[], changed: (path: string) => void): () => void;
   /** One name for a file, whatever links its directory has. One synchronous step. */
   placeOf(target: string): string;
-  /** Sends the signal to the process named in the pid file, and to nobody when the file is missing or known to be stale. */
+  /**
+   * Sends the signal to the process named in the pid file, and to nobody when the file is missing or known to
+   * be stale.
+   */
   signalProcess(signal: AppSignal, done: Done<{ readonly pid: number }>): () => void;
   /** Whether a unit runs. Costs no process while it does. */
   compareUnit(request: UnitRequest, done: Done<UnitRunState>): () => void;
-  /** A text that differs after each start of the unit. Null: systemd does not say, or the unit is not meant to keep running. */
+  /**
+   * A text that differs after each start of the unit. Null: systemd does not say, or the unit is not meant to
+   * keep running.
+   */
   unitInvocation(request: Pick<UnitRequest, 'id' | 'unit'>, done: Done<string | null>): () => void;
   /** Whether the command asks for a restart of this node. One synchronous step. */
   restartsNode(command: readonly string[]): boolean;
   /** Has systemd read its unit files again. Succeeds on a machine without systemd. */
   reloadUnits(request: ReloadRequest, done: Done<null>): () => void;
   /**
-   * Stops the units that are defined only by `request.files`, and answers with their names. The list is empty if all were inactive,
-   * or without systemd.
+   * Stops the units that are defined only by `request.files`, and answers with their names. The list is empty
+   * if all were inactive, or without systemd.
    */
   stopUnits(request: StopUnitsRequest, done: Done<readonly string[]>): () => void;
   /** Flushes all local file systems. */

@@ -1,11 +1,12 @@
 /**
- * The port that changes an app: it renders and checks all files, replaces all or none, runs the app's commands, and
- * keeps the journal from which a change is undone. It knows no store, grove or timer: when to change and how to judge
- * a change is decided by the app's machine.
+ * The port that changes an app: it renders and checks all files, replaces all or none, runs the app's
+ * commands, and keeps the journal from which a change is undone. It knows no store, grove or timer: when to
+ * change and how to judge a change is decided by the app's machine.
  *
- * Promises of every implementation: no method throws. `done` is called exactly once, possibly inside the call, and
- * never after `cancel`. Calls for one app take effect in their order, one at a time; only `compare` and `diagnose` do not wait.
- * After a crash or a power cut at any moment, `recover` leaves the files of one change or those from before it.
+ * Promises of every implementation: no method throws. `done` is called exactly once, possibly inside the
+ * call, and never after `cancel`. Calls for one app take effect in their order, one at a time; only `compare`
+ * and `diagnose` do not wait. After a crash or a power cut at any moment, `recover` leaves the files of one
+ * change or those from before it.
  */
 
 import type { FileNotice, SomeFiles } from '../../../node/protocol/index.ts';
@@ -16,18 +17,32 @@ import type { AppContent, FileBlocks, FileRights, ReadObject } from './app-copie
 import type { AppFileRow, AppStore, CheckResult } from './app-store.ts';
 
 export interface AppTask {
-  /** Unique among the tasks of this node: 1 to 48 letters, digits, `-` and `_`. The ids of its runs begin with it. */
+  /**
+   * Unique among the tasks of this node: 1 to 48 letters, digits, `-` and `_`. The ids of its runs begin with
+   * it.
+   */
   readonly id: string;
   readonly definition: AppDefinition;
   /** `definition` is the last good one, which a newer one has replaced. */
   readonly isEarlierDefinition?: boolean;
-  /** For `prepare`: it is that of the last good state, so it undoes what an unconfirmed change has done to packages. */
+  /**
+   * For `prepare`: it is that of the last good state, so it undoes what an unconfirmed change has done to
+   * packages.
+   */
   readonly isGoodPrepare?: boolean;
-  /** Hidden in the output of commands and in copies of files, besides the secrets among the values of the task. */
+  /**
+   * Hidden in the output of commands and in copies of files, besides the secrets among the values of the
+   * task.
+   */
   readonly knownSecrets?: readonly string[];
-  /** For a signed app: the files of the other apps. It deletes none of them, and its undo leaves those that they have rewritten. */
+  /**
+   * For a signed app: the files of the other apps. It deletes none of them, and its undo leaves those that
+   * they have rewritten.
+   */
   readonly filesOfOthers?: readonly string[];
-  /** Only the helper sets it: the users that other definitions of the app have named as a target's `owner`. */
+  /**
+   * Only the helper sets it: the users that other definitions of the app have named as a target's `owner`.
+   */
   readonly formerOwners?: readonly {
     readonly target: string;
     readonly owner: string;
@@ -41,7 +56,10 @@ export interface AppTask {
 
 /** What the commands of a change receive besides the values. */
 export interface ChangeNews extends Pick<HookNews, 'window' | 'windowEnd'> {
-  /** The command has succeeded with these values before the node stopped. It runs again only if a file differs. */
+  /**
+   * The command has succeeded with these values before the node stopped. It runs again only if a file
+   * differs.
+   */
   readonly isCommandDone?: boolean | undefined;
   /** The definition's `migrate` is due. Its failure is only a remark in an undo, and with `isConfirmed`. */
   readonly migrates?: boolean | undefined;
@@ -49,11 +67,14 @@ export interface ChangeNews extends Pick<HookNews, 'window' | 'windowEnd'> {
   readonly groveSeq: number | null;
   readonly changes: readonly ParamChange[];
   /**
-   * Changes whenever the definition or the values do, so that an untouched file need not be rendered to be compared.
-   * Null: files are always rendered.
+   * Changes whenever the definition or the values do, so that an untouched file need not be rendered to be
+   * compared. Null: files are always rendered.
    */
   readonly stamp: string | null;
-  /** The state in force differs only in `confirm`. Nothing is written or run, and the outcome has `isTouched`, so that a probation follows. */
+  /**
+   * The state in force differs only in `confirm`. Nothing is written or run, and the outcome has `isTouched`,
+   * so that a probation follows.
+   */
   readonly skipsSteps?: boolean | undefined;
 }
 
@@ -62,13 +83,18 @@ export interface ChangeRequest extends AppTask, ChangeNews {
   readonly operation: 'install' | 'on_change';
   /** This machine has confirmed the definition before. */
   readonly isConfirmed?: boolean | undefined;
-  /** A later release has migrated on this machine. With `confirm`, a failed `migrate` is then only a remark. */
+  /**
+   * A later release has migrated on this machine. With `confirm`, a failed `migrate` is then only a remark.
+   */
   readonly hasNewerData?: boolean | undefined;
   /** The change before failed or was cut short, so every step runs although no file differs. */
   readonly isAfterFailure: boolean;
   /** A new signed definition runs every step and is judged, also when no file differs. */
   readonly isNewlySigned?: boolean | undefined;
-  /** The grove or an operator has gone back to the last good state, so the change continues past the same failures as an undo. */
+  /**
+   * The grove or an operator has gone back to the last good state, so the change continues past the same
+   * failures as an undo.
+   */
   readonly isReturn?: boolean | undefined;
 }
 
@@ -78,7 +104,10 @@ export interface UndoRequest extends AppTask, ChangeNews {
   readonly values: AppValues | null;
   /** Given when `values` has newer values too. The files are then rendered anew, and wait to be accepted. */
   readonly goodValues?: AppValues | undefined;
-  /** The app has a last good state whose values cannot be used. `on_first_undo` must not run, because it may remove the service. */
+  /**
+   * The app has a last good state whose values cannot be used. `on_first_undo` must not run, because it may
+   * remove the service.
+   */
   readonly hasWorked?: boolean | undefined;
   /** `on_change` must not run: it would give default values to a service that has data. */
   readonly omitsCommand?: boolean | undefined;
@@ -95,7 +124,10 @@ export interface DiagnoseRequest extends AppTask {
   readonly values: AppValues;
   /** Limits `diagnose: true` to the unit's journal since this time of the wall clock. */
   readonly sinceMs?: number | undefined;
-  /** The end of that excerpt. A request with `sinceMs` gives no output unless it also has `untilMs` and `replacedId`. */
+  /**
+   * The end of that excerpt. A request with `sinceMs` gives no output unless it also has `untilMs` and
+   * `replacedId`.
+   */
   readonly untilMs?: number | undefined;
   readonly replacedId?: RestartNote['replacedId'] | undefined;
   readonly replacedPid?: RestartNote['replacedPid'];
@@ -105,7 +137,10 @@ export interface DiagnoseRequest extends AppTask {
 export interface RestartNote {
   /** By the wall clock, just before the step `restart`. */
   readonly sinceMs: number;
-  /** systemd's invocation id of the process that the step has replaced. Empty: none, as after a first start or a reload. */
+  /**
+   * systemd's invocation id of the process that the step has replaced. Empty: none, as after a first start or
+   * a reload.
+   */
   readonly replacedId: string;
   /** The process id of the main process that the step has replaced, if there was one. */
   readonly replacedPid?: string | undefined;
@@ -113,7 +148,10 @@ export interface RestartNote {
 
 export interface CompareRequest extends AppTask, Pick<ChangeNews, 'stamp'> {
   readonly values: AppValues;
-  /** Remember the files that are right. False for a question about a definition or values that are not in force. */
+  /**
+   * Remember the files that are right. False for a question about a definition or values that are not in
+   * force.
+   */
   readonly remembers: boolean;
 }
 
@@ -151,16 +189,27 @@ export interface ChangeOutcome {
   /** Of the last command or check. */
   readonly exitCode: number | null;
   readonly signal: string | null;
-  /** Of a probe that passed: differs after each start of the app's unit. Absent without `for`, and when systemd does not say. */
+  /**
+   * Of a probe that passed: differs after each start of the app's unit. Absent without `for`, and when
+   * systemd does not say.
+   */
   readonly invocation?: string;
-  /** With `tell_leader` and `diagnose: true`. Absent without the step `restart`, and when systemd does not say. */
+  /**
+   * With `tell_leader` and `diagnose: true`. Absent without the step `restart`, and when systemd does not
+   * say.
+   */
   readonly restartNote?: RestartNote;
 }
 
 export interface ChangeHandler {
-  /** Called before `migrate`, the command and the restart. A returned problem ends the change without that step. */
+  /**
+   * Called before `migrate`, the command and the restart. A returned problem ends the change without that
+   * step.
+   */
   begins?(step: 'migrate' | 'command' | 'restart'): string | null;
-  /** The task's command has exited with 0. The flush of its work, the signal and the restart may still follow. */
+  /**
+   * The task's command has exited with 0. The flush of its work, the signal and the restart may still follow.
+   */
   commandSucceeded?(): void;
   done(outcome: ChangeOutcome): void;
 }
@@ -178,7 +227,10 @@ export interface Comparison {
   }[];
   /** Null for an app that keeps no unit running. */
   readonly unit: { readonly name: string; readonly standing: UnitRunState } | null;
-  /** Of a signed app: the files that an earlier definition wrote, that no app has now, and that are still there. */
+  /**
+   * Of a signed app: the files that an earlier definition wrote, that no app has now, and that are still
+   * there.
+   */
   readonly leftFiles?: readonly string[];
   /** Absent without any. */
   readonly notices?: readonly FileNotice[];
@@ -194,16 +246,22 @@ export interface RunningTask {
 export interface AppChanges {
   /** Installs the app's packages, runs its `prepare`, and touches no file. */
   prepare(task: AppTask, handler: ChangeHandler): RunningTask;
-  /** For an app with `confirm`, the files from before stay in the journal until `confirm` accepts the change. */
+  /**
+   * For an app with `confirm`, the files from before stay in the journal until `confirm` accepts the change.
+   */
   change(request: ChangeRequest, handler: ChangeHandler): RunningTask;
   /** Writes no file of the app. */
   compare(request: CompareRequest, done: (comparison: Comparison) => void): RunningTask;
   confirm(request: ConfirmRequest, handler: ChangeHandler): RunningTask;
   /** Runs the app's `diagnose`, also beside a change that hangs. */
   diagnose(request: DiagnoseRequest, handler: ChangeHandler): RunningTask;
-  /** Brings the last good files back, from the journal or else from the values, and runs the app's commands. */
+  /**
+   * Brings the last good files back, from the journal or else from the values, and runs the app's commands.
+   */
   undo(request: UndoRequest, handler: ChangeHandler): RunningTask;
-  /** After a crash during the task `id`: kills what is left of its commands, and puts unchecked files back. */
+  /**
+   * After a crash during the task `id`: kills what is left of its commands, and puts unchecked files back.
+   */
   recover(task: AppTask, handler: ChangeHandler): RunningTask;
   /** Deletes the journal of a removed app. Its files stay. */
   forget(task: AppTask, handler: ChangeHandler): RunningTask;
@@ -236,7 +294,10 @@ export interface EarlierUnit {
   readonly wasRunning: boolean;
 }
 
-/** The rendered files of an app as the node wrote them, with the values that they were made of. Grove 0.6.0 also listed all copies. */
+/**
+ * The rendered files of an app as the node wrote them, with the values that they were made of. Grove 0.6.0
+ * also listed all copies.
+ */
 export interface FileSet {
   readonly values: AppValues;
   readonly files: readonly EarlierFile[];
@@ -245,7 +306,10 @@ export interface FileSet {
 }
 
 export interface JournalEntry {
-  /** `replacing`: the files may be a mix. `placed`: the new files passed their checks. `undone`: no change is open. */
+  /**
+   * `replacing`: the files may be a mix. `placed`: the new files passed their checks. `undone`: no change is
+   * open.
+   */
   readonly phase: 'replacing' | 'placed' | 'undone';
   /** All rendered files, and the copies that change. */
   readonly earlier: readonly EarlierFile[];
@@ -254,21 +318,32 @@ export interface JournalEntry {
   /** An undo found the previous journal entry unreadable. */
   readonly wasUnreadable?: boolean | undefined;
   readonly earlierUnits?: readonly EarlierUnit[] | undefined;
-  /** The unconfirmed values that the app's commands may have received; null when they have the last good ones. */
+  /**
+   * The unconfirmed values that the app's commands may have received; null when they have the last good ones.
+   */
   readonly tried: AppValues | null;
   /** The files of the change that waits to be accepted. */
   readonly placed?: FileSet | undefined;
-  /** The files of the last accepted change. Their templates may be gone, and what is on the disk may be somebody's edit. */
+  /**
+   * The files of the last accepted change. Their templates may be gone, and what is on the disk may be
+   * somebody's edit.
+   */
   readonly good?: FileSet | undefined;
   /** After an exit with 75: the start of the app's unit that was running before the files were replaced. */
   readonly earlierInvocation?: string | undefined;
-  /** The change has failed before its signal or restart, while this start of the service ran the last good state: see `serviceStart`. */
+  /**
+   * The change has failed before its signal or restart, while this start of the service ran the last good
+   * state: see `serviceStart`.
+   */
   readonly untoldStart?: string | undefined;
   /** `on_change` fails with the last good state, and the service needs no further signal or restart. */
   readonly isServiceBack?: boolean | undefined;
 }
 
-/** One entry for each app. Each call is one synchronous step and never throws. A write is flushed, and whole or absent. */
+/**
+ * One entry for each app. Each call is one synchronous step and never throws. A write is flushed, and whole
+ * or absent.
+ */
 export interface AppJournal {
   read(app: string): ActionOutcome<JournalEntry | null>;
   /** Null deletes the entry. The entry of an app with a secret param is encrypted. */
@@ -294,7 +369,10 @@ export interface PackageChange {
 }
 
 export interface PackageNote {
-  /** The last text of the app's list of sources that apt has accepted. Empty: none, but an untested file may be there. */
+  /**
+   * The last text of the app's list of sources that apt has accepted. Empty: none, but an untested file may
+   * be there.
+   */
   readonly sourceList?: string | undefined;
   /** The sources that the file lacks, because the machine has them with other options. */
   readonly yieldedSources?: readonly string[];
@@ -311,7 +389,10 @@ export interface PackageNotes {
   write(app: string, note: PackageNote): ActionOutcome<null>;
 }
 
-/** Tells the files that were written for an app from those that somebody else wrote. A lost row costs one needless copy. */
+/**
+ * Tells the files that were written for an app from those that somebody else wrote. A lost row costs one
+ * needless copy.
+ */
 export type FileSeals = Pick<AppStore, 'files' | 'saveFile'>;
 
 /** A file that a signed app has written. */
@@ -321,7 +402,10 @@ export interface LedgerFile {
   readonly isCreated: boolean;
   /** Of the content that the app wrote last; null when that is unknown, or no longer in place. */
   readonly digest: string | null;
-  /** Of a copy of a source. Its seal is here and not in `FileSeals`, and is absent until the file has been written. */
+  /**
+   * Of a copy of a source. Its seal is here and not in `FileSeals`, and is absent until the file has been
+   * written.
+   */
   readonly copy?: FileBlocks & Partial<FileRights & Omit<AppFileRow, 'target'>>;
   /** How many directories lie between the target of the copy's source and the copy. */
   readonly depth?: number;
@@ -331,7 +415,10 @@ export interface LedgerFile {
   readonly isKept?: true;
 }
 
-/** The files that each signed app has written. Each call is one synchronous step and may throw. A write is flushed. */
+/**
+ * The files that each signed app has written. Each call is one synchronous step and may throw. A write is
+ * flushed.
+ */
 export interface FileLedger {
   apps(): readonly string[];
   read(app: string): readonly LedgerFile[];

@@ -1,9 +1,11 @@
 /**
- * The port for an app's copies of sources, which may be larger than the memory, and so are read and written block by block.
+ * The port for an app's copies of sources, which may be larger than the memory, and so are read and written
+ * block by block.
  *
- * Whoever changes an app has a store of objects for it, apart from the node's: an app's user cannot read the node's directory, and an
- * undo must not depend on the node. Promises of every implementation: no method throws; `done` is called once, and never inside the
- * call; no byte is stored or written before its block has been verified.
+ * Whoever changes an app has a store of objects for it, apart from the node's: an app's user cannot read the
+ * node's directory, and an undo must not depend on the node. Promises of every implementation: no method
+ * throws; `done` is called once, and never inside the call; no byte is stored or written before its block has
+ * been verified.
  */
 
 import type { ObjectRef } from '../../files/rules/manifest.ts';
@@ -58,7 +60,10 @@ export interface StagedCopy {
 export interface CopiesRecord {
   /** The sources of the app's last good state. */
   readonly good: readonly ObjectRef[];
-  /** The carried packages that were last installed. `source` is the hash of a manifest, and null until the installation has succeeded. */
+  /**
+   * The carried packages that were last installed. `source` is the hash of a manifest, and null until the
+   * installation has succeeded.
+   */
   readonly packages: readonly {
     readonly name: string;
     readonly version: string | null;
@@ -66,7 +71,10 @@ export interface CopiesRecord {
   }[];
 }
 
-/** Asks the node for a manifest or a block. `done` gets null when the node lacks it, and may be called inside the call. */
+/**
+ * Asks the node for a manifest or a block. `done` gets null when the node lacks it, and may be called inside
+ * the call.
+ */
 export type ReadObject = (sha256: string, done: (bytes: Uint8Array | null) => void) => void;
 
 /** The store of one app, and the access to its targets, for one task. */
@@ -91,7 +99,10 @@ export interface AppCopies {
   /** Keeping nothing deletes the store, with its record. */
   keepOnly(hashes: ReadonlySet<string>, done: Done<null>): void;
   ownerOf(render: AppRender): ActionOutcome<FileOwner>;
-  /** Whether the source's owner could write its files in directories of its own: it can reach them, and is in the source's group. */
+  /**
+   * Whether the source's owner could write its files in directories of its own: it can reach them, and is in
+   * the source's group.
+   */
   canOwnDirectories(render: AppRender): boolean;
   /** The paths that the app's commands need to trust, without links. */
   commandPaths(definition: AppDefinition): readonly string[];
@@ -103,7 +114,10 @@ export interface AppCopies {
   inspect(request: InspectRequest, done: Done<FoundCopy | null>): void;
   /** Whether a file of this size can be set aside, if `besides` further bytes are stored as well. */
   canSetAside(size: number, besides: number): boolean;
-  /** Deletes the contents that were set aside and have expired. Gives the targets of the recent ones, newest first. May throw. */
+  /**
+   * Deletes the contents that were set aside and have expired. Gives the targets of the recent ones, newest
+   * first. May throw.
+   */
   tidySetAside(): readonly string[];
   /** As `putFile`, from the store. A directory without files gives way. */
   put(request: PutCopyRequest, done: Done<RenderResult>): void;
@@ -111,7 +125,10 @@ export interface AppCopies {
   makeDirectory(path: string, rights: FileRights, done: Done<null>): void;
   /** Anything but an empty directory stays. */
   removeDirectory(path: string, done: Done<null>): void;
-  /** The work of the three methods above survives a power cut only after this call, which may call `done` at once. */
+  /**
+   * The work of the three methods above survives a power cut only after this call, which may call `done` at
+   * once.
+   */
   flushDirectories(done: Done<null>): void;
   /** Puts private copies in place of the app's candidates, and answers with their directory. */
   stage(files: readonly StagedCopy[], done: Done<string>): void;

@@ -1,7 +1,7 @@
 /**
- * The part of the store port for apps with their values, operations and mappings. Each call is one synchronous step,
- * and a call that throws a `StoreError` changed nothing. Secret values are encrypted by the caller, and the store
- * cannot tell them from others.
+ * The part of the store port for apps with their values, operations and mappings. Each call is one
+ * synchronous step, and a call that throws a `StoreError` changed nothing. Secret values are encrypted by the
+ * caller, and the store cannot tell them from others.
  */
 
 import type { Param, RequestActor } from '../../../node/protocol/types.ts';
@@ -15,7 +15,10 @@ export interface AppRow extends AppFacts {
   readonly filesState: FilesState;
   /** Which files differ, and how. */
   readonly difference: string | null;
-  /** The differences that its files had at the upgrade, which are not repaired; empty before the first comparison. */
+  /**
+   * The differences that its files had at the upgrade, which are not repaired; empty before the first
+   * comparison.
+   */
   readonly inherited: readonly string[] | null;
 }
 
@@ -43,7 +46,10 @@ export interface AppSafetyRow {
   readonly isOnProbation: boolean;
   /** A change is being undone. */
   readonly isUndoing: boolean;
-  /** The longest time from a new value to its verdict, without the change's own commands: `prepare`, `rest`, `spread` and `within`. */
+  /**
+   * The longest time from a new value to its verdict, without the change's own commands: `prepare`, `rest`,
+   * `spread` and `within`.
+   */
   readonly takesMs: number;
   /** The part of `takesMs` that is `within`. */
   readonly withinMs?: number;
@@ -63,7 +69,10 @@ export interface AppFileRow {
   readonly target: string;
   /** Identifies the file's state: an equal seal means that the file was not written since. */
   readonly seal: string;
-  /** The app's revision and generation, and the seal of its template file: while these match, the file needs no rendering. */
+  /**
+   * The app's revision and generation, and the seal of its template file: while these match, the file needs
+   * no rendering.
+   */
   readonly madeFrom: string;
 }
 
@@ -103,7 +112,10 @@ export interface PendingNotice {
 
 export type OperationKind = 'install' | 'on_change';
 
-/** One param an operation is about: which change of the grove, and a digest of the value. Secret values have none. */
+/**
+ * One param an operation is about: which change of the grove, and a digest of the value. Secret values have
+ * none.
+ */
 export interface OperationChange {
   readonly name: string;
   readonly seq: number | null;
@@ -131,7 +143,10 @@ export interface CheckResult {
 }
 
 export interface OperationRow extends NewOperation {
-  /** Oldest first. Of the health checks only the last that passed and the last that failed are kept. Absent: none ran. */
+  /**
+   * Oldest first. Of the health checks only the last that passed and the last that failed are kept. Absent:
+   * none ran.
+   */
   readonly checks?: readonly CheckResult[];
   readonly id: number;
   readonly app: string;
@@ -208,9 +223,15 @@ export interface AppStore {
   createApp(row: NewAppRow): void;
   /** Its values, operations and mappings go with it. Durable. */
   removeApp(name: string): void;
-  /** Returns the operation's number, or null without one. A change by the grove survives a killed process, and is made again after a power failure. */
+  /**
+   * Returns the operation's number, or null without one. A change by the grove survives a killed process, and
+   * is made again after a power failure.
+   */
   changeApp(change: AppChange): number | null;
-  /** The app's values count as delivered, or its error is kept. Survives a killed process. Nothing happens to an operation that does not run. */
+  /**
+   * The app's values count as delivered, or its error is kept. Survives a killed process. Nothing happens to
+   * an operation that does not run.
+   */
   finishOperation(end: OperationEnd): void;
   /** Durable. */
   changeSafety(app: string, change: PhaseChange): void;
@@ -223,11 +244,17 @@ export interface AppStore {
   noteFailure(app: string, detail: string): void;
   /** The unit of a running operation is restarted from now on. Survives a killed process. */
   noteRestart(operation: number): void;
-  /** The command of a running operation has exited with 0. With `isLastStep`, the operation counts as succeeded if it is interrupted. */
+  /**
+   * The command of a running operation has exited with 0. With `isLastStep`, the operation counts as
+   * succeeded if it is interrupted.
+   */
   noteExit(operation: number, isLastStep: boolean): void;
   /** Adds them to the operation, in place of earlier ones with the same name and result. */
   noteChecks(operation: number, checks: readonly CheckResult[]): void;
-  /** Replaces the damaged copy of a value, and with `isDelivered` also the value that the app was given. No change follows. Durable. */
+  /**
+   * Replaces the damaged copy of a value, and with `isDelivered` also the value that the app was given. No
+   * change follows. Durable.
+   */
   rewriteValue(app: string, param: Pick<AppParamRow, 'name' | 'value'>, isDelivered: boolean): void;
   /** Records that a command has to run for the app. */
   setPendingRun(app: string, reason: PendingRunReason): void;
@@ -240,15 +267,18 @@ export interface AppStore {
   forgetFilesSeen(): void;
 
   /**
-   * Marks operations that were running when the previous process ended as interrupted. One that was restarting a
-   * unit counts as succeeded, because the unit may have been the node's own; a judged change or an undo is left for the caller
-   * to continue. Returns these operations.
+   * Marks operations that were running when the previous process ended as interrupted. One that was
+   * restarting a unit counts as succeeded, because the unit may have been the node's own; a judged change or
+   * an undo is left for the caller to continue. Returns these operations.
    */
   interruptOperations(at: string): readonly OperationRow[];
   operation(id: number): OperationRow | null;
   /** Newest first; `operationsPerAppMax` are kept. */
   operations(app: string, limit: number): readonly OperationRow[];
-  /** Apps whose last operation failed or was undone, ascending by name, unless newer values only wait for their time. */
+  /**
+   * Apps whose last operation failed or was undone, ascending by name, unless newer values only wait for
+   * their time.
+   */
   failingApps(): readonly {
     readonly app: string;
     readonly installed: boolean;
@@ -278,7 +308,9 @@ export interface AppStore {
   followedParams(): readonly string[];
   /** Those of `followedParams` that an app with a `confirm` command follows. */
   checkedParams(): readonly string[];
-  /** Those of `followedParams` that a required app param follows, each with whether it may be an empty list. */
+  /**
+   * Those of `followedParams` that a required app param follows, each with whether it may be an empty list.
+   */
   requiredParams(): ReadonlyMap<string, boolean>;
 
   /** Ascending by app and param. */
@@ -295,8 +327,8 @@ export interface AppStore {
   pending(): readonly PendingNotice[];
   pendingOf(app: string): readonly PendingMapping[];
   /**
-   * Marks every mapping as waiting whose grove param was changed or removed since the mapping's last value. Returns
-   * their number.
+   * Marks every mapping as waiting whose grove param was changed or removed since the mapping's last value.
+   * Returns their number.
    */
   markMissed(): number;
   /** The grove this node is in; null outside one. */
@@ -321,8 +353,8 @@ export interface AppListing {
   /** Those of these apps that have a required param which follows no grove param. */
   needingOwnValues(among: readonly string[]): ReadonlySet<string>;
   /**
-   * The longest time that one of these apps allows for the steps of a change. Only time-outs above the default count: they
-   * say that a step is slow, and `--wait` has a minute of its own for the other steps.
+   * The longest time that one of these apps allows for the steps of a change. Only time-outs above the
+   * default count: they say that a step is slow, and `--wait` has a minute of its own for the other steps.
    */
   slowStepsMs(among: readonly string[]): number;
 }

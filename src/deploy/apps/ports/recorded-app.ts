@@ -20,7 +20,10 @@ export interface RecordedValue {
   readonly kept: { readonly good: string | null; readonly wanted: string | null } | string;
 }
 
-/** A change that may have cut the node off or may be withdrawn, and what its undo needs when no payload has the definition. */
+/**
+ * A change that may have cut the node off or may be withdrawn, and what its undo needs when no payload has
+ * the definition.
+ */
 export interface UnconfirmedChange {
   /** The change has begun, and no undo has put the last good files back yet. */
   readonly mayBeInForce?: true;
@@ -37,7 +40,10 @@ export interface RecordedApp extends Pick<AppFacts, 'confirmed' | 'migratesAfter
   readonly isSigned: boolean;
   /** Tells the wanted definition from another one. */
   readonly digest: string;
-  /** Of a signed app with a window: the definition that runs. The payload may have another one, which has to go on waiting. */
+  /**
+   * Of a signed app with a window: the definition that runs. The payload may have another one, which has to
+   * go on waiting.
+   */
   readonly running?: AppDefinition;
   /** The wanted definition is also the last good one. */
   readonly isDefinitionGood: boolean;

@@ -1,4 +1,6 @@
-/** The ports for apps that the grove assigns: the verifier of signed definitions, and their part of the store. */
+/**
+ * The ports for apps that the grove assigns: the verifier of signed definitions, and their part of the store.
+ */
 
 import type { ReportedSigners, Result } from '../../../node/protocol/index.ts';
 import type { AppDefinition } from '../rules/app-types.ts';
@@ -13,7 +15,10 @@ export interface OfferRefusal {
     | 'app-refused';
   /** Ends a sentence that begins with the name of the param. */
   readonly message: string;
-  /** The helper could not be asked. The app's values go on waiting, because they may be meant for this definition. */
+  /**
+   * The helper could not be asked. The app's values go on waiting, because they may be meant for this
+   * definition.
+   */
   readonly isUnanswered?: true;
 }
 
@@ -23,11 +28,16 @@ export interface Offer {
   readonly app: string;
   /** The text and its signature, as the payload has them. */
   readonly value: string;
-  /** The local app of this name. The offer is accepted only if the two are equal, and the local file is then set aside. */
+  /**
+   * The local app of this name. The offer is accepted only if the two are equal, and the local file is then
+   * set aside.
+   */
   readonly local: AppDefinition | null;
   /** The two are only compared, and the local file stays. */
   readonly keepsLocal?: boolean;
-  /** The app's current signed value. An offer that parses to the same definition replaces it without a run. */
+  /**
+   * The app's current signed value. An offer that parses to the same definition replaces it without a run.
+   */
   readonly held?: string | undefined;
 }
 
@@ -35,9 +45,15 @@ export interface Offer {
 export interface DefinitionVerifier {
   /** Calls `done` once, never inside the call, and never after the returned cancel function. */
   offer(offer: Offer, done: (answer: OfferAnswer) => void): () => void;
-  /** The grove params that the text follows. It is not verified, so this serves only the leader's choice of a trial's evidence. */
+  /**
+   * The grove params that the text follows. It is not verified, so this serves only the leader's choice of a
+   * trial's evidence.
+   */
   readonly followedBy: (value: string) => readonly string[];
-  /** Parses a signed value without verifying it; null if invalid. Only for completing reports on the leader: never run the result. */
+  /**
+   * Parses a signed value without verifying it; null if invalid. Only for completing reports on the leader:
+   * never run the result.
+   */
   readonly unverified: (value: string) => AppDefinition | null;
   /** Whether root lists a signer on this machine. Reads no file. */
   hasSigners(): boolean;
@@ -45,7 +61,10 @@ export interface DefinitionVerifier {
   signers(): ReportedSigners | null;
   /** Whether root lists a signer and allows `run`. Absent: no. */
   allowsRun?(): boolean;
-  /** Calls `changed` when the list of signers, or the switch of `run`, may have changed. Returns a function that ends the watch. */
+  /**
+   * Calls `changed` when the list of signers, or the switch of `run`, may have changed. Returns a function
+   * that ends the watch.
+   */
   watchSigners(changed: () => void): () => void;
 }
 
@@ -61,7 +80,10 @@ export type Assignment =
   | (AssignedText & { readonly is: 'offered' })
   | (AssignedText & { readonly is: 'accepted'; readonly definition: AppDefinition })
   | (AssignedText & { readonly is: 'refused'; readonly refusal: OfferRefusal })
-  /** A tried definition equals the local app. That app moves over after the promotion, because an abort would end it. */
+  /**
+   * A tried definition equals the local app. That app moves over after the promotion, because an abort would
+   * end it.
+   */
   | (AssignedText & { readonly is: 'equal' })
   | (AssignedText & { readonly is: 'taken' })
   /** The app is a signed one, and the grove no longer assigns it. */
@@ -76,7 +98,10 @@ export interface LeftValue {
 
 /** Every write is durable. */
 export interface AssignmentStore {
-  /** Empty outside a grove. Follows from the stored params, so it is true from the transaction of a payload on. */
+  /**
+   * Empty outside a grove. Follows from the stored params, so it is true from the transaction of a payload
+   * on.
+   */
   all(): readonly Assignment[];
   /** Whether this member has a text of any app. Asks no table. */
   hasAssigned(): boolean;
@@ -88,7 +113,10 @@ export interface AssignmentStore {
     values: readonly { name: string; value: string | null }[],
     at: string,
   ): void;
-  /** Puts an equal signed definition in place of the app's own, and of a last good one that is given. Nothing has to run. */
+  /**
+   * Puts an equal signed definition in place of the app's own, and of a last good one that is given. Nothing
+   * has to run.
+   */
   replace(definition: AppDefinition, also: { lastGood: boolean; prepared: string | null }): void;
   /** Removes the app, and keeps the values that were set on this machine. */
   end(app: string): void;

@@ -1,9 +1,10 @@
 /**
  * The record of an app's health: what its last checks found, and the verdict that follows from them.
  *
- * One failed check may only mean a busy machine, and one passed check may fall between two crashes. So the verdict changes with
- * three failures among the last ten checks, and with three passes in a row. Reports and trials read the same record. It is never
- * stored: a verdict from before the node's start says nothing about a service that had to start again too.
+ * One failed check may only mean a busy machine, and one passed check may fall between two crashes. So the
+ * verdict changes with three failures among the last ten checks, and with three passes in a row. Reports and
+ * trials read the same record. It is never stored: a verdict from before the node's start says nothing about
+ * a service that had to start again too.
  */
 
 import type { AppConfirm } from './app-types.ts';
@@ -19,16 +20,28 @@ export interface FailedCheck {
 }
 
 export interface HealthRecord {
-  /** The app has `confirm.every`. Without it, only a probation and a trial run checks, so the verdict may be old. */
+  /**
+   * The app has `confirm.every`. Without it, only a probation and a trial run checks, so the verdict may be
+   * old.
+   */
   readonly isWatched: boolean;
-  /** The probation of a restart has failed, so the app is watched until it is healthy, even without `confirm.every`. */
+  /**
+   * The probation of a restart has failed, so the app is watched until it is healthy, even without
+   * `confirm.every`.
+   */
   readonly awaitsRecovery?: boolean;
   readonly verdict: HealthVerdict;
   /** When the verdict began, by the wall clock. */
   readonly sinceMs: number;
-  /** Whether each of the last ten checks passed, oldest first. A probation begins the list anew, and its probes are not in it. */
+  /**
+   * Whether each of the last ten checks passed, oldest first. A probation begins the list anew, and its
+   * probes are not in it.
+   */
   readonly checks: readonly boolean[];
-  /** The newest failed check. While the app is unhealthy, only another cause replaces it, because each costs a report. */
+  /**
+   * The newest failed check. While the app is unhealthy, only another cause replaces it, because each costs a
+   * report.
+   */
   readonly failure: FailedCheck | null;
   /** The cause of the newest failed check, as `causeOf` gives it. */
   readonly lastCause?: string;
@@ -36,9 +49,14 @@ export interface HealthRecord {
   readonly failedInTrial?: { readonly trial: number; readonly count: number };
   /** When the newest check failed, by the wall clock; also a check from before the last probation. */
   readonly failedMs: number | null;
-  /** The version that the node held when the last passed check began; 0 before the first, and outside a grove. */
+  /**
+   * The version that the node held when the last passed check began; 0 before the first, and outside a grove.
+   */
   readonly passedSeq: number;
-  /** What the last passed check printed after `status: `, and when, by the wall clock. Only with `tell_leader`. */
+  /**
+   * What the last passed check printed after `status: `, and when, by the wall clock. Only with
+   * `tell_leader`.
+   */
   readonly status?: { readonly text: string; readonly printedMs: number } | undefined;
   /** Present from a failed check until a pass that does not leave the app unhealthy. */
   readonly illness?: Illness | undefined;
@@ -91,12 +109,18 @@ export function afterFailedCheck(
   return recentFailures(next) >= failuresForUnhealthy ? withVerdict(next, 'unhealthy', nowMs) : next;
 }
 
-/** Two failures have the same cause if they differ only in words with digits, such as times and the numbers of processes. */
+/**
+ * Two failures have the same cause if they differ only in words with digits, such as times and the numbers of
+ * processes.
+ */
 function causeOf({ exitCode, message, output }: FailedCheck): string {
   return `${exitCode} ${`${message} ${output}`.replace(/\w+/g, (word) => (/\d/.test(word) ? '0' : word))}`;
 }
 
-/** The checks so far no longer speak of the service: it has run a change, or was not checked for long. An unhealthy app stays so until it passes. */
+/**
+ * The checks so far no longer speak of the service: it has run a change, or was not checked for long. An
+ * unhealthy app stays so until it passes.
+ */
 export function afterLapse(record: HealthRecord, nowMs: number): HealthRecord {
   return {
     ...(record.verdict === 'healthy' ? withVerdict(record, 'unchecked', nowMs) : record),
@@ -125,13 +149,17 @@ export function recentFailures({ checks }: HealthRecord): number {
   return checks.filter((passed) => !passed).length;
 }
 
-/** A service needs a moment to recover after an abort. So many failed checks later, its illness is no longer that trial's. */
+/**
+ * A service needs a moment to recover after an abort. So many failed checks later, its illness is no longer
+ * that trial's.
+ */
 const failuresAfterTrialMax = 5;
 
 // g[impl trial.excuse]
 /**
- * Notes where a check has failed, and has to come before `afterFailedCheck`. `trial`: the one whose values run on this member.
- * `isChanging`: the member is still taking tried values or undoing them, so an earlier trial's values may be the cause.
+ * Notes where a check has failed, and has to come before `afterFailedCheck`. `trial`: the one whose values
+ * run on this member. `isChanging`: the member is still taking tried values or undoing them, so an earlier
+ * trial's values may be the cause.
  */
 export function withIllness(record: HealthRecord, trial: number | null, isChanging: boolean): HealthRecord {
   // One failed check of a healthy service is no illness that could excuse it.
@@ -143,7 +171,10 @@ export function withIllness(record: HealthRecord, trial: number | null, isChangi
 }
 
 // g[impl trial.excuse]
-/** Whether an app or a config was already failing outside a trial. Only that excuses it from staying healthy in one. */
+/**
+ * Whether an app or a config was already failing outside a trial. Only that excuses it from staying healthy
+ * in one.
+ */
 export function isExcused({ illness, checks }: HealthRecord): boolean {
   if (illness?.failedIn !== null) return false;
   return illness.beganIn === null || (illness.count >= failuresAfterTrialMax && checks.at(-1) !== true);
@@ -154,7 +185,10 @@ export function isIllFromTrial(record: HealthRecord): boolean {
 }
 
 // g[impl trial.bystanders]
-/** The health of an app or a config that the trial does not change. One that an earlier trial has made ill gets time to recover. */
+/**
+ * The health of an app or a config that the trial does not change. One that an earlier trial has made ill
+ * gets time to recover.
+ */
 export function bystanderHealth(
   record: HealthRecord,
   { id, asked }: { readonly id: number; readonly asked: number | null },
@@ -170,7 +204,10 @@ export function bystanderHealth(
 interface CheckTrigger {
   /** The member tries a change, which may break this app. */
   readonly isInTrial: boolean;
-  /** The trial changes only other apps. This app's check may have a rate limit, so only a failed one is repeated early. */
+  /**
+   * The trial changes only other apps. This app's check may have a rate limit, so only a failed one is
+   * repeated early.
+   */
   readonly isBystander?: boolean;
   /** The leader has asked for a retry, and waits to hear whether the app has recovered. */
   readonly isRetried: boolean;
@@ -195,7 +232,8 @@ export function checkPauseMs(
   const isTried = isInTrial && !isBystander;
   if (confirm.every_ms === undefined && !isTried)
     return awaitsRecovery ? Math.max(quickPauseMs, probationPauseMs(confirm)) : null;
-  // After a boot a service gets the time `within` to come up, as after a change, and one that is up need not wait for its verdict.
+  // After a boot a service gets the time `within` to come up, as after a change, and one that is up need not
+  // wait for its verdict.
   if (verdict === 'unchecked' && checks.at(-1) === false) return Math.min(everyMs, withinMs / 2);
   if (verdict === 'unchecked' || isRetried) return Math.min(everyMs, quickPauseMs);
   // g[impl trial.bystanders]
@@ -211,8 +249,9 @@ const slownessMax = 5;
 
 // g[impl report.check-bounded]
 /**
- * The time after which a check counts as failed. A check that hangs must not keep an app healthy for many of its intervals, and a
- * check that has always taken longer than its interval must still pass. `slowestMs`: of the checks that have passed.
+ * The time after which a check counts as failed. A check that hangs must not keep an app healthy for many of
+ * its intervals, and a check that has always taken longer than its interval must still pass. `slowestMs`: of
+ * the checks that have passed.
  */
 export function checkLimitMs({ verdict }: HealthRecord, confirm: AppConfirm, slowestMs: number): number {
   const { every_ms: everyMs, within_ms: withinMs } = confirm;
@@ -231,7 +270,10 @@ const setbackSpanMsMin = 5_000;
 const setbackSpanMsMax = 60_000;
 
 // g[impl trial.retried]
-/** Failed retries within this span count as one setback: the back-off starts at a second, far shorter than a package mirror's outage. */
+/**
+ * Failed retries within this span count as one setback: the back-off starts at a second, far shorter than a
+ * package mirror's outage.
+ */
 export function setbackSpanMs(bakeMs: number): number {
   return Math.min(setbackSpanMsMax, Math.max(setbackSpanMsMin, bakeMs / 10));
 }

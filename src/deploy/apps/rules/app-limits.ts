@@ -18,7 +18,10 @@ export const definitionBytesMax = 262_144;
 export const definitionFileBytesMax = 1_048_576;
 export const appParamsMax = 128;
 // g[impl capacity.bounds]
-/** All values of one app together. Root's helper and `check` do not know the grove's capacity, so the highest one counts. */
+/**
+ * All values of one app together. Root's helper and `check` do not know the grove's capacity, so the highest
+ * one counts.
+ */
 export const appValuesBytesMax = Math.min(appParamsMax * paramValueBytesMax, capacityBytesMax);
 export const descriptionCharactersMax = 1_024;
 export const commandWordsMax = 64;
@@ -67,7 +70,10 @@ export const leftSecretsMax = 128;
 export const hookRunIdPattern = /^[A-Za-z0-9_-]{1,64}$/;
 /** Every value fits a variable. */
 export const hookVariableBytesMax = paramValueBytesMax;
-/** Arguments and environment of a run, as the kernel counts them. Linux takes 2 MiB with a usual stack limit, macOS 1 MiB. */
+/**
+ * Arguments and environment of a run, as the kernel counts them. Linux takes 2 MiB with a usual stack limit,
+ * macOS 1 MiB.
+ */
 export const hookStartBytesMax = 1_000_000;
 /** One argument or variable: Linux refuses more. */
 export const hookStartStringBytesMax = 131_071;
@@ -82,16 +88,22 @@ export const renderedBytesMax = appValuesBytesMax + templateFileBytesMax;
 export const pidFileBytesMax = 4_096;
 
 const variableNameBytesMax = 'PARAM_='.length + nameCharactersMax + 1;
-/** The scrubbed environment, `CHANGED_PARAMS`, `OLD_VALUE`, `NEW_VALUE` and the short ones; 16 bytes of pointer for each. */
+/**
+ * The scrubbed environment, `CHANGED_PARAMS`, `OLD_VALUE`, `NEW_VALUE` and the short ones; 16 bytes of
+ * pointer for each.
+ */
 const otherBytesMax = 65_536 + appParamsMax * (nameCharactersMax + 1) + 2 * (hookVariableBytesMax + 16);
-/** The earlier and the present values together, up to which a command gets the earlier ones as variables too. */
+/**
+ * The earlier and the present values together, up to which a command gets the earlier ones as variables too.
+ */
 export const hookValuesBytesMax =
   hookStartBytesMax -
   commandBytesMax -
   otherBytesMax -
   2 * appParamsMax * ('OLD_'.length + variableNameBytesMax + 16);
 
-// The kernel's bound does not grow with a grove's capacity: the leader warns of an app whose values come near it, and beyond it a command fails as `too_big`.
+// The kernel's bound does not grow with a grove's capacity: the leader warns of an app whose values come near
+// it, and beyond it a command fails as `too_big`.
 assert(
   commandBytesMax + otherBytesMax + appParamsMax * (variableNameBytesMax + 16) + payloadBytesMax <=
     hookStartBytesMax,

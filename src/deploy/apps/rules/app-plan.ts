@@ -1,6 +1,6 @@
 /**
- * Plans a change of an app, made by an operator or caused by a new grove value: which values are set, whether a
- * command has to run, and which mapped params cannot take their value.
+ * Plans a change of an app, made by an operator or caused by a new grove value: which values are set, whether
+ * a command has to run, and which mapped params cannot take their value.
  */
 
 import {
@@ -26,7 +26,9 @@ import type {
 } from './app-types.ts';
 import { operationSteps } from './operation-steps.ts';
 
-/** A param's value, the generation that set it, and the value that the last successful `on_change` received. */
+/**
+ * A param's value, the generation that set it, and the value that the last successful `on_change` received.
+ */
 export interface HeldValue {
   readonly value: string | null;
   readonly appliedValue: string | null;
@@ -203,8 +205,8 @@ export function missingValues(
 
 // g[impl apps.runs]
 /**
- * The changes that `on_change` has not received yet. After a failed operation they include all of its params, also a param
- * that has its old value again, because the failed command may have used the other value.
+ * The changes that `on_change` has not received yet. After a failed operation they include all of its params,
+ * also a param that has its old value again, because the failed command may have used the other value.
  */
 export function undeliveredChanges(app: HeldApp): ParamChange[] {
   return undeliveredValues(app).filter(
@@ -224,7 +226,10 @@ function undeliveredValues({ definition, values, appliedGeneration }: HeldApp): 
 }
 
 // g[impl change.back-to-good]
-/** False when the undone values were the last good ones themselves: they have failed since, so they have to run again. */
+/**
+ * False when the undone values were the last good ones themselves: they have failed since, so they have to
+ * run again.
+ */
 function hasGoodValuesBack(app: HeldApp): boolean {
   return app.isPutBack === true && undeliveredChanges({ ...app, attempts: 0 }).length > 0;
 }
@@ -298,7 +303,9 @@ function judgeMap(
 }
 
 // g[impl mapping.fits]
-/** Why a grove param's value cannot be that of an app param of `kind`, to end a sentence; null when it can. */
+/**
+ * Why a grove param's value cannot be that of an app param of `kind`, to end a sentence; null when it can.
+ */
 export function boundValueProblem(
   param: Pick<AppParam, 'kind' | 'secret' | 'pattern'>,
   groveValue: GroveValue,

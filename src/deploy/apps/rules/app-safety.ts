@@ -1,4 +1,6 @@
-/** The rules of a safe change: which values a param takes, how long a change waits, and how times are written. */
+/**
+ * The rules of a safe change: which values a param takes, how long a change waits, and how times are written.
+ */
 import { paramValueProblem, sha256Hex } from '../../../node/protocol/index.ts';
 import { restAfterRestartMs } from './app-limits.ts';
 import type { AppDefinition, AppParam } from './app-types.ts';
@@ -6,7 +8,9 @@ import type { AppDefinition, AppParam } from './app-types.ts';
 /** In the check of a file, this stands for the path of the candidate. */
 export const candidateMark = '{{file}}';
 
-/** Why a param cannot have this value, to end a sentence; null when it can. The text never shows the value. */
+/**
+ * Why a param cannot have this value, to end a sentence; null when it can. The text never shows the value.
+ */
 export function appValueProblem(
   {
     kind,
@@ -30,7 +34,10 @@ export function allowsEmptyList(param: AppParam): boolean {
   return isJudgedByPattern(param) && appValueProblem(param, '') === null;
 }
 
-/** What a report lists among the followed names, for a required param that may be an empty list. No param has such a name. */
+/**
+ * What a report lists among the followed names, for a required param that may be an empty list. No param has
+ * such a name.
+ */
 export const emptyListMark = (name: string) => `${name}[]`;
 
 /** Tells whether a file still has the content that an app gave it. */
@@ -42,7 +49,10 @@ export function restMs({ rest_ms, restart }: Pick<AppDefinition, 'rest_ms' | 're
   return rest_ms ?? (restart === null ? 0 : restAfterRestartMs);
 }
 
-/** Fingerprints are hashes, so the shares of a grove's members lie evenly over the spread, and each keeps its place. */
+/**
+ * Fingerprints are hashes, so the shares of a grove's members lie evenly over the spread, and each keeps its
+ * place.
+ */
 export function spreadShareMs({ spread_ms = 0 }: AppDefinition, fingerprint: string): number {
   return Math.floor((Number.parseInt(fingerprint.slice(0, 8), 16) / 2 ** 32) * spread_ms);
 }
@@ -60,7 +70,10 @@ export function parseDuration(text: string): number | null {
   );
 }
 
-/** As a definition writes it, in the largest unit that gives a whole number. `parseDuration` reads it back exactly. */
+/**
+ * As a definition writes it, in the largest unit that gives a whole number. `parseDuration` reads it back
+ * exactly.
+ */
 export function durationText(ms: number): string {
   const [unit, size] = Object.entries(unitsMs).find(([, one]) => ms > 0 && ms % one === 0) ?? ['s', 1];
   return `${ms / size}${unit}`;

@@ -1,4 +1,7 @@
-/** The sources of a definition: the files, directories and packages that travel through the grove beside its signed text. */
+/**
+ * The sources of a definition: the files, directories and packages that travel through the grove beside its
+ * signed text.
+ */
 
 import type { Result } from '../../../node/protocol/types.ts';
 import type { SourcePin } from '../../files/rules/source-pins.ts';
@@ -46,7 +49,10 @@ export function isProjectSource(path: string): boolean {
   return path === './' || path === '.';
 }
 
-/** A path for checking the directories above a target's files: the target itself, or a placeholder inside a directory target. */
+/**
+ * A path for checking the directories above a target's files: the target itself, or a placeholder inside a
+ * directory target.
+ */
 export function someFileOf(target: string): string {
   return isDirectoryTarget(target) ? `${target}*` : target;
 }
@@ -81,8 +87,8 @@ export function pinnedSource({ sources = {} }: AppDefinition, path: string): Pin
 }
 
 /**
- * The sources that a machine needs for a signed definition, each once. `architecture` is Debian's name. The reason of a refusal ends
- * a sentence that begins with the name of the app.
+ * The sources that a machine needs for a signed definition, each once. `architecture` is Debian's name. The
+ * reason of a refusal ends a sentence that begins with the name of the app.
  */
 export function neededSources(
   definition: AppDefinition,

@@ -16,7 +16,10 @@ export function chownPrepare(
   return prepareFor(path, ['chown', '-R', ...filter, `${owner}:${group}`, path]);
 }
 
-/** Leaves out what the entries and commands of other users rely on, because a member would then refuse them as not safe. */
+/**
+ * Leaves out what the entries and commands of other users rely on, because a member would then refuse them as
+ * not safe.
+ */
 export function sparingChownPrepare(definition: AppDefinition, entry: AppRender): string {
   const { owner = 'root', group = '' } = entry;
   const top = fullPath('/', entry.target);

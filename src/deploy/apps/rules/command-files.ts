@@ -1,4 +1,7 @@
-/** The files that a command runs, as far as its words tell, and whether the definition gives one of them to another user. */
+/**
+ * The files that a command runs, as far as its words tell, and whether the definition gives one of them to
+ * another user.
+ */
 import type { Manifest } from '../../files/rules/manifest.ts';
 import { commandsOf, type FieldPath } from './app-fields.ts';
 import { hookTimeoutMsDefault, migrateTimeoutMsDefault } from './app-limits.ts';
@@ -14,8 +17,8 @@ const linksMax = 8;
 type FilesOf = (render: AppRender) => Manifest['files'];
 
 /**
- * The words that may name an interpreter's script: the first that is no option, and each full path, because the script may come behind
- * the value of an option, or behind a variable of `env`.
+ * The words that may name an interpreter's script: the first that is no option, and each full path, because
+ * the script may come behind the value of an option, or behind a variable of `env`.
  */
 export function scriptWords({ command: [program = '', ...words] }: AppCommand): readonly string[] {
   const first = words.findIndex((word) => !word.startsWith('-'));
@@ -44,7 +47,10 @@ export function givenAwayProblems(definition: AppDefinition, filesOf: FilesOf): 
   });
 }
 
-/** A program such as `npm` or `sh -c` reaches the service's files without naming one, so `givenAwayProblems` cannot see them. */
+/**
+ * A program such as `npm` or `sh -c` reaches the service's files without naming one, so `givenAwayProblems`
+ * cannot see them.
+ */
 export function rootMigrationWarnings({ user, migrate, render }: AppDefinition): readonly string[] {
   if (user !== 'root' || migrate === undefined || migrate.user !== undefined) return [];
   const owned = render.filter(({ source, owner = 'root' }) => source !== undefined && owner !== 'root');

@@ -1,9 +1,11 @@
 /**
- * A signed definition in which only `confirm` differs is a change without steps: its probation judges the service as it runs.
+ * A signed definition in which only `confirm` differs is a change without steps: its probation judges the
+ * service as it runs.
  *
- * Its undo, the abort of its trial and a further such definition need no steps either. They all rest on one stored fact,
- * `isInForce` of the last good copy: the machine still has the files and the process of that state. The fact is set when such a
- * definition reaches an app at rest, and is cleared in the transaction that stores any run with steps.
+ * Its undo, the abort of its trial and a further such definition need no steps either. They all rest on one
+ * stored fact, `isInForce` of the last good copy: the machine still has the files and the process of that
+ * state. The fact is set when such a definition reaches an app at rest, and is cleared in the transaction
+ * that stores any run with steps.
  */
 import { type AppFacts, type AppPhase, type AppRunKind, resumed } from './app-phase.ts';
 import type { AppDefinition } from './app-types.ts';

@@ -1,4 +1,7 @@
-/** What a definition says of the grove's params. A member and its leader must come to the same result, because a report names it by a digest. */
+/**
+ * What a definition says of the grove's params. A member and its leader must come to the same result, because
+ * a report names it by a digest.
+ */
 import type { DeclaredParams } from '../../../node/protocol/index.ts';
 import type { AppDefinition } from './app-types.ts';
 import { hasHealthCheck } from './operation-steps.ts';

@@ -1,4 +1,7 @@
-/** Plans what a new definition changes in an existing app: which values and mappings stay, and what has to run. */
+/**
+ * Plans what a new definition changes in an existing app: which values and mappings stay, and what has to
+ * run.
+ */
 
 import type { Refusal, Result } from '../../../node/protocol/types.ts';
 import { appFields, fieldDefaults, fieldsWith, writtenName } from './app-fields.ts';
@@ -11,7 +14,8 @@ export interface DefinitionChange {
   /** The fields of the definition that differ, by their names in a file. */
   readonly fields: readonly string[];
   /**
-   * Params whose stored value is deleted: the new definition lacks them, or they changed between secret and plain.
+   * Params whose stored value is deleted: the new definition lacks them, or they changed between secret and
+   * plain.
    */
   readonly dropped: readonly string[];
   /** Values of dropped params that stay, to be sealed or stored in plain text as the new definition says. */
@@ -71,8 +75,8 @@ function refuseReadable(app: string, name: string): Result<never, Refusal> {
 }
 
 /**
- * The mappings of the new definition apply. A mapping made by an operator stays unless the definition names another
- * one; a mapping from the old definition is removed when the new one lacks it.
+ * The mappings of the new definition apply. A mapping made by an operator stays unless the definition names
+ * another one; a mapping from the old definition is removed when the new one lacks it.
  */
 function changeMappings({ definition: before, mappings }: HeldApp, after: AppDefinition) {
   const wanted = Object.entries(after.follow ?? {});
@@ -102,7 +106,10 @@ function agreeIn(
   );
 }
 
-/** A changed command, `prepare` included, or changed values run `on_change`; changed templates run it only when a rendered file differs. */
+/**
+ * A changed command, `prepare` included, or changed values run `on_change`; changed templates run it only
+ * when a rendered file differs.
+ */
 function reasonToRun(
   before: AppDefinition,
   after: AppDefinition,
@@ -120,7 +127,10 @@ function reasonToRun(
   return agreeIn(fieldsWith('pendingRun', 'template'), before, after) ? null : 'template';
 }
 
-/** Both write the same files and run the same commands for a change. The probation and pace of local apps may differ. */
+/**
+ * Both write the same files and run the same commands for a change. The probation and pace of local apps may
+ * differ.
+ */
 export function hasSameSteps(one: AppDefinition, other: AppDefinition): boolean {
   return (
     hasSameSignedContent(one, other) &&
@@ -155,7 +165,10 @@ export function definitionEffect(before: AppDefinition, after: AppDefinition): D
   return after.confirm === undefined || isSame(before.confirm, after.confirm) ? 'nothing' : 'probation';
 }
 
-/** Comments, layout, the order of fields, spelt-out defaults and the signature do not count. Nor does `diagnose`, which no change runs. */
+/**
+ * Comments, layout, the order of fields, spelt-out defaults and the signature do not count. Nor does
+ * `diagnose`, which no change runs.
+ */
 export function isSameParsed(one: AppDefinition, other: AppDefinition): boolean {
   return isSameButForConfirm(one, other) && isSame(one.confirm, other.confirm);
 }
@@ -177,7 +190,10 @@ export const localAppWins = {
   reason: { code: 'app-is-local', message: 'gives way to a local app of the same name' },
 } as const;
 
-/** Whether an equal signed definition may replace this local one now: no undo can need an earlier local definition. */
+/**
+ * Whether an equal signed definition may replace this local one now: no undo can need an earlier local
+ * definition.
+ */
 export function canFollowGrove({ definition, lastGood, phase, revision }: AppFacts): boolean {
   if (lastGood === null || lastGood.revision === revision) return true;
   return !isUnderWay(phase) && hasSameContent(lastGood.definition, definition);

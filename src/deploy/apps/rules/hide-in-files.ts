@@ -1,4 +1,7 @@
-/** Hides an app's secrets where only a part of one may stand: in a shortened output, a diff, and a file with earlier values. */
+/**
+ * Hides an app's secrets where only a part of one may stand: in a shortened output, a diff, and a file with
+ * earlier values.
+ */
 import { hideForms, secretForms, secretLineCharactersMin, secretMark } from '../../../node/protocol/index.ts';
 import type { HeldApp } from './app-plan.ts';
 import { lineDiff } from './line-diff.ts';
@@ -17,7 +20,10 @@ export const outputGap = (bytes: number) => `\n[… ${bytes} bytes left out …]
 /** With the rest of a character that the gap has cut. */
 const outputGapPattern = /\n\[… \d+ bytes left out …\]\n\uFFFD*/;
 
-/** A command's output without secrets. A shortened output gives only the text after the gap, and that text may begin within a secret. */
+/**
+ * A command's output without secrets. A shortened output gives only the text after the gap, and that text may
+ * begin within a secret.
+ */
 export function hiddenTail(output: string, secrets: readonly string[]): { text: string; isCut: boolean } {
   const forms = secretForms(secrets, secretLineCharactersMin);
   const tail = output.split(outputGapPattern).at(-1) ?? '';
@@ -37,8 +43,8 @@ export function hiddenEnds(output: string, secrets: readonly string[]): string {
 }
 
 /**
- * Hides the secrets of a file that the node wrote with other values, which it may no longer know. `wanted` is the next
- * content of the file, and shows where a secret stands. `forms.whole` are those of whole values.
+ * Hides the secrets of a file that the node wrote with other values, which it may no longer know. `wanted` is
+ * the next content of the file, and shows where a secret stands. `forms.whole` are those of whole values.
  */
 export function hideEarlierSecrets(
   found: string,
@@ -50,7 +56,8 @@ export function hideEarlierSecrets(
   if (hideForms(found, forms.whole).split(secretMark).length >= next.split(secretMark).length) return hidden;
   const nextLines = next.split('\n');
   const starts = startsOfSecretLines(nextLines);
-  // A secret on lines of its own, such as a private key, has no text to find it by: any other line may be part of it.
+  // A secret on lines of its own, such as a private key, has no text to find it by: any other line may be
+  // part of it.
   const isAnywhere = nextLines.some(beginsWithSecret) || forms.whole.some((form) => form.includes('\n'));
   return hideOtherLines(hidden, next, (line) => (isAnywhere ? secretMark : hideAfter(line, starts)));
 }
@@ -70,8 +77,8 @@ export function hideOtherLines(
 
 // g[impl apps.diff]
 /**
- * The difference of a file from its wanted content. The file may have a value that the node no longer knows, so the removed
- * lines are hidden in each changed part that gets a secret.
+ * The difference of a file from its wanted content. The file may have a value that the node no longer knows,
+ * so the removed lines are hidden in each changed part that gets a secret.
  */
 export function hiddenDiff(found: string | null, wanted: string, secrets: readonly string[]): string {
   const forms = secretForms(secrets);
@@ -90,7 +97,10 @@ function beginsWithSecret(line: string): boolean {
   return /^[\s"']*\[secret\]/.test(line);
 }
 
-/** The text before the first secret of each line, such as `PASSWORD=`. Without a quote, which may depend on the value. */
+/**
+ * The text before the first secret of each line, such as `PASSWORD=`. Without a quote, which may depend on
+ * the value.
+ */
 function startsOfSecretLines(hiddenLines: readonly string[]): readonly string[] {
   const starts = hiddenLines
     .filter((line) => line.includes(secretMark) && !beginsWithSecret(line))

@@ -1,5 +1,6 @@
 /**
- * Builds the input of an app's command: all values as environment variables, and again as JSON on standard input.
+ * Builds the input of an app's command: all values as environment variables, and again as JSON on standard
+ * input.
  */
 
 import { paramNameOf, utf8Length } from '../../../node/protocol/index.ts';
@@ -45,7 +46,10 @@ function oldParamVariable(name: string): string {
   return `OLD_${paramVariable(name)}`;
 }
 
-/** The names whose variables hold a param's value. A file's `tz` is too short for a name and becomes `env-tz`, but its scripts read `PARAM_TZ`. */
+/**
+ * The names whose variables hold a param's value. A file's `tz` is too short for a name and becomes `env-tz`,
+ * but its scripts read `PARAM_TZ`.
+ */
 function spellingsOf(name: string): readonly string[] {
   const short = name.replace(/^env-/, '');
   return short !== name && paramNameOf(short) === name ? [name, short] : [name];
@@ -57,8 +61,9 @@ export function variablesOfParam(name: string): readonly string[] {
 }
 
 /**
- * A variable is absent only when its param has no value, so a command may rely on that. Values that are too large together
- * keep the command from starting. Without a change of exactly one param there is no `OLD_VALUE` and no `NEW_VALUE`.
+ * A variable is absent only when its param has no value, so a command may rely on that. Values that are too
+ * large together keep the command from starting. Without a change of exactly one param there is no
+ * `OLD_VALUE` and no `NEW_VALUE`.
  */
 export function hookEnvironment(news: HookNews): { readonly [name: string]: string } {
   const variables = Object.entries(news.values).flatMap(([name, value]) =>
@@ -75,7 +80,10 @@ export function hookEnvironment(news: HookNews): { readonly [name: string]: stri
   return Object.fromEntries(variables.flatMap(([name, value]) => (value === null ? [] : [[name, value]])));
 }
 
-/** The earlier values as variables, unless the environment would be too large. Standard input always has the earlier values. */
+/**
+ * The earlier values as variables, unless the environment would be too large. Standard input always has the
+ * earlier values.
+ */
 function oldVariables({ values, changes }: HookNews): Variable[] {
   const all = [...Object.values(values), ...changes.map(({ old_value }) => old_value)];
   if (utf8Length(all.join('')) > hookValuesBytesMax) return [];

@@ -1,4 +1,6 @@
-/** The rules of apps as pure functions and types. They load in the daemon, in a browser and in the simulation. */
+/**
+ * The rules of apps as pure functions and types. They load in the daemon, in a browser and in the simulation.
+ */
 
 export * from './app-decisions.ts';
 export * from './app-fields.ts';

@@ -1,10 +1,11 @@
 /**
  * The limit on runs that end the node, such as a command that reboots the machine.
  *
- * Grove cannot tell such a command from a power cut, and the command may end in any way before the node does. But a run that is
- * repeated after every start shows a pattern: each process of the node begins it once, and none lives to begin it twice. So every
- * start counts the unfinished or failed run before it. The count ends when one process begins that run a second time, when the
- * app works, and when somebody asks for something new. At three the app is stopped.
+ * Grove cannot tell such a command from a power cut, and the command may end in any way before the node does.
+ * But a run that is repeated after every start shows a pattern: each process of the node begins it once, and
+ * none lives to begin it twice. So every start counts the unfinished or failed run before it. The count ends
+ * when one process begins that run a second time, when the app works, and when somebody asks for something
+ * new. At three the app is stopped.
  */
 import { printable } from '../../../node/protocol/index.ts';
 import {
@@ -25,7 +26,10 @@ const commandCharactersMax = 200;
 type Counted = Pick<AppFacts, 'phase' | 'hasGoodValues' | 'endings'>;
 
 // g[impl actuation.held]
-/** At a start, about the run that the last process ended in or after. Undefined when an earlier start has counted it. */
+/**
+ * At a start, about the run that the last process ended in or after. Undefined when an earlier start has
+ * counted it.
+ */
 export function endingsAfterStart(app: Counted, run: AppRunKind): NodeEndings | undefined {
   const { endings } = app;
   if (endings?.includesNewest === true) return undefined;
@@ -42,7 +46,10 @@ export function endingsAfterBegin(app: Counted, run: AppRunKind): NodeEndings | 
   return endings.includesNewest || isSameTry ? { ...endings, includesNewest: false } : null;
 }
 
-/** An app that has never worked, or that exited with 75, alternates between change and undo. Both runs can crash the node. */
+/**
+ * An app that has never worked, or that exited with 75, alternates between change and undo. Both runs can
+ * crash the node.
+ */
 export function isPartOfChange({ hasGoodValues, phase }: Counted, run: AppRunKind): boolean {
   const cause = causeIn(phase);
   return run === 'undo' && (!hasGoodValues || isTemporary(cause)) && cause?.isFinal !== true;

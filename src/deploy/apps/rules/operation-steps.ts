@@ -18,8 +18,8 @@ type OperationStep =
   | { readonly kind: 'restart'; readonly restart: AppRestart };
 
 /**
- * An installation renders the files, and runs `install` and `migrate`. A change renders them, runs `migrate` and `on_change`, and then
- * signals or restarts.
+ * An installation renders the files, and runs `install` and `migrate`. A change renders them, runs `migrate`
+ * and `on_change`, and then signals or restarts.
  */
 export function operationSteps(
   definition: AppDefinition,
@@ -52,8 +52,8 @@ export function prepareWords({
 }
 
 /**
- * The unit that is to run whenever the app is at rest, with its ending; null for none. Reloading and `try-restart` start no unit
- * that is stopped.
+ * The unit that is to run whenever the app is at rest, with its ending; null for none. Reloading and
+ * `try-restart` start no unit that is stopped.
  */
 export function runningUnit({ restart }: AppDefinition): string | null {
   if (restart === null || !['restart', 'reload-or-restart'].includes(restart.action)) return null;
@@ -69,7 +69,10 @@ export function isUnitFile(target: string): boolean {
   return /\/systemd\/system\/([^/]+\.d\/[^/]+\.conf|[^/]+\.[a-z]+)$/.test(target);
 }
 
-/** Whether the file is a service, or a unit that starts one. Stopping a mount or a slice would also stop other services. */
+/**
+ * Whether the file is a service, or a unit that starts one. Stopping a mount or a slice would also stop other
+ * services.
+ */
 export function isStoppableUnitFile(target: string): boolean {
   return isUnitFile(target) && /\.(service|socket|timer|path)$/.test(target);
 }
@@ -93,9 +96,10 @@ export interface StepProgress {
 const aboutFiles: readonly HookReason[] = ['template', 'drift'];
 
 /**
- * Whether `step` has to run after the steps before it. When all files were unchanged, an operation about files only omits the
- * command. Signal and restart follow whenever the command has run, because it may have installed another program. After a failed operation every step runs, because
- * a file may have been written without a signal; every step also runs when an operator asked for it.
+ * Whether `step` has to run after the steps before it. When all files were unchanged, an operation about
+ * files only omits the command. Signal and restart follow whenever the command has run, because it may have
+ * installed another program. After a failed operation every step runs, because a file may have been written
+ * without a signal; every step also runs when an operator asked for it.
  */
 export function isStepDue(step: OperationStep, progress: StepProgress): boolean {
   const { reason, anyRendered, anyChanged, isAfterFailure, migrates = false } = progress;
@@ -107,7 +111,10 @@ export function isStepDue(step: OperationStep, progress: StepProgress): boolean 
   return !anyRendered || (isCommandDue && progress.hasCommand === true);
 }
 
-/** The name under which an operation lists the health check among its checks. It is stored, and part of answers. */
+/**
+ * The name under which an operation lists the health check among its checks. It is stored, and part of
+ * answers.
+ */
 export const healthCheckName = 'health check';
 
 export function hasHealthCheck(confirm: AppConfirm | null | undefined): boolean {

@@ -1,9 +1,10 @@
 /**
  * The rule for an app on a node that was restored without its recovery file.
  *
- * The service may have run any release since the backup, and may have migrated its data. The backup's release would then damage that
- * data. So as soon as the node knows of a newer state, the backup is outdated: the app discards its last good state, and behaves like
- * an app that has never worked. Only an app with `confirm.link` keeps that state, because a machine needs some firewall and address.
+ * The service may have run any release since the backup, and may have migrated its data. The backup's release
+ * would then damage that data. So as soon as the node knows of a newer state, the backup is outdated: the app
+ * discards its last good state, and behaves like an app that has never worked. Only an app with
+ * `confirm.link` keeps that state, because a machine needs some firewall and address.
  *
  * What must always hold: an outdated state runs only if the grove brings it back.
  */
@@ -38,7 +39,10 @@ export function outdateBackup(app: AppFacts, news: GroveNews): PhaseChange | nul
 }
 
 // g[impl restore.outdated]
-/** Marks a signed app as outdated that the backup of version `seq` lacks. The app looks new, but its service may have data. */
+/**
+ * Marks a signed app as outdated that the backup of version `seq` lacks. The app looks new, but its service
+ * may have data.
+ */
 export function outdateAbsence(app: AppFacts, seq: number): PhaseChange | null {
   const { definition, hasGoodValues, attempts, phase } = app;
   const isNew = !hasGoodValues && attempts === 0 && phase.is === 'settled';
@@ -76,8 +80,9 @@ function isRejectedSince(seq: number, assignment: AssignmentState | null, progre
 
 // g[impl restore.outdated]
 /**
- * Whether a run would still use an outdated value or definition, because the replacement is pending or was rejected.
- * `progress`: of each mapping, after the decision. Any phase but `settled` shows that a newer state has run already.
+ * Whether a run would still use an outdated value or definition, because the replacement is pending or was
+ * rejected. `progress`: of each mapping, after the decision. Any phase but `settled` shows that a newer state
+ * has run already.
  */
 export function keepsOutdatedPart(
   { restored, phase }: AppFacts,

@@ -7,7 +7,10 @@ const publicKeyTag = 6;
 const secretKeyTags = [5, 7];
 const answerTypes = ['string', 'boolean', 'select', 'multiselect', 'note', 'text', 'title', 'error', 'seen'];
 
-/** The public keys in an armoured text or in base64, as one line of base64. Null for anything else, such as a secret key. */
+/**
+ * The public keys in an armoured text or in base64, as one line of base64. Null for anything else, such as a
+ * secret key.
+ */
 export function publicKeysIn(text: string): string | null {
   // Without the armour's headers and checksum.
   const blocks = [...text.matchAll(armour)].map(([, body = '']) =>
@@ -24,7 +27,9 @@ export function publicKeysIn(text: string): string | null {
   return tags[0] === publicKeyTag && !hasSecret ? btoa(bytes) : null;
 }
 
-/** The tags of OpenPGP packets in the old or new format. Empty unless `bytes` consists of complete packets. */
+/**
+ * The tags of OpenPGP packets in the old or new format. Empty unless `bytes` consists of complete packets.
+ */
 function packetTags(bytes: string): readonly number[] {
   const tags: number[] = [];
   let at = 0;

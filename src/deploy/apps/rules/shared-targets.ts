@@ -36,7 +36,10 @@ export function isSamePlace(one: string, other: string, placeOf: (target: string
   return one === other || (fileNameOf(one) === fileNameOf(other) && placeOf(one) === placeOf(other));
 }
 
-/** Whether `target` is the directory of a source, or lies below it. False when `directory` is the target of a file. */
+/**
+ * Whether `target` is the directory of a source, or lies below it. False when `directory` is the target of a
+ * file.
+ */
 export function isWithin(target: string, directory: string, placeOf: (target: string) => string): boolean {
   if (!isDirectoryTarget(directory)) return false;
   const real = placeOf(someFileOf(directory)).replace(/[^/]*$/, '');

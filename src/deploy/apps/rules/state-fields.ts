@@ -1,8 +1,9 @@
 /**
  * The fields that `apps show` adds to a definition. The parser ignores them and the page's editor drops them.
  *
- * `apps show --json | apps create --from -` must work with the command line of another release, which refuses a field that its own
- * lists lack. So a client names the fields that it knows, and the node sends no others but those of the first two lists.
+ * `apps show --json | apps create --from -` must work with the command line of another release, which refuses
+ * a field that its own lists lack. So a client names the fields that it knows, and the node sends no others
+ * but those of the first two lists.
  */
 
 /** Sent to every client. Never add to these two lists. */
@@ -42,7 +43,10 @@ export const paramStateFields = [...paramFieldsOfAll] as const;
 /** The `fields` with which this program asks `/apps/show`. */
 export const knownStateFields: readonly string[] = [...appStateFields, ...paramStateFields];
 
-/** `shown` without the fields that are not in `defined`, its part of the definition, and that the client does not know. */
+/**
+ * `shown` without the fields that are not in `defined`, its part of the definition, and that the client does
+ * not know.
+ */
 export function withKnownFields<Shown extends object>(
   of: 'app' | 'param',
   shown: Shown,

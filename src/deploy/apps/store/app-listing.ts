@@ -9,7 +9,10 @@ import { hookTimeoutMsDefault } from '../rules/index.ts';
 export const takenSeqSql = `(SELECT iif(count(misfit) > 0, apps.runs_seq, max(applied_seq)) FROM grove_mapping_progress
   WHERE app_name = apps.name)`;
 
-/** Assignments for an update of an app that is given its wanted values. Without a copy of earlier values, these are its last good ones. */
+/**
+ * Assignments for an update of an app that is given its wanted values. Without a copy of earlier values,
+ * these are its last good ones.
+ */
 export const runsTakenSql = `runs_seq = ${takenSeqSql}, good_seq = iif(last_good_json IS NULL, ${takenSeqSql}, good_seq)`;
 
 export function listingTable(connection: Writer): AppListing {

@@ -64,8 +64,8 @@ export function operationsTable({ durable, relaxed: connection }: Connections) {
 
   // g[impl actuation.own-restart]
   /**
-   * A command that restarts the node's own unit ends the node. Counting the restart as done prevents an endless
-   * series of restarts.
+   * A command that restarts the node's own unit ends the node. Counting the restart as done prevents an
+   * endless series of restarts.
    */
   function countRestartAsDone({ id, app, reason, exitCode }: OperationRow, at: string): void {
     const none = { exitCode, signal: null, output: null, durationMs: null };
@@ -145,7 +145,8 @@ function finishing(connection: Writer): AppStore['finishOperation'] {
       const finished = finish.get({ id, app, state, detail, ...how });
       if (finished === undefined) return;
       if (safety !== undefined) writeSafety(app, safety);
-      // Values cannot change during an operation, so the app's current values are those that the command received.
+      // Values cannot change during an operation, so the app's current values are those that the command
+      // received.
       else if (state === 'succeeded') markApplied(app, finished.generation);
       else fail.run({ app, detail: detail ?? 'failed', step, exitCode: how.exitCode });
     });

@@ -1,4 +1,7 @@
-/** The columns of `apps` with the phase, the hold and the last good state, and the writing of one step of an app. */
+/**
+ * The columns of `apps` with the phase, the hold and the last good state, and the writing of one step of an
+ * app.
+ */
 
 import type { Connections, SqlParameter, Writer } from '../../../node/store/database.ts';
 import { parseJson } from '../../../node/store/encoding.ts';
@@ -40,7 +43,10 @@ type Times = [
   AppDefinition['check'] | null,
 ];
 
-/** How long a good change of this app keeps the apps waiting that change one at a time; null when it is none of them. */
+/**
+ * How long a good change of this app keeps the apps waiting that change one at a time; null when it is none
+ * of them.
+ */
 function turnMsOf([, , , confirm, check]: Times): number | null {
   return check === null && confirm?.link !== true ? null : (confirm?.for_ms ?? 0);
 }

@@ -312,8 +312,9 @@ function filesTable(connection: Writer) {
 }
 
 /**
- * Caches a read until any row changes: status, rollout and lists each need all apps, and a thousand take 12 ms. The garbage collector
- * may take the result, so that a node at rest does not keep every template in memory. Not for reads inside a transaction.
+ * Caches a read until any row changes: status, rollout and lists each need all apps, and a thousand take 12
+ * ms. The garbage collector may take the result, so that a node at rest does not keep every template in
+ * memory. Not for reads inside a transaction.
  */
 function untilNextWrite<Result extends object>(connection: Writer, read: () => Result): () => Result {
   const writes = connection.prepare<{ readonly count: number }>('SELECT total_changes() AS count');

@@ -1,8 +1,8 @@
 /**
  * `app_replaced_secrets`: the newest values that the secret params of each app had before.
  *
- * `app_left_secrets`: the secrets that may stand in files which an app has given up. Rows without files have the secrets of
- * removed apps, which may stand in a log.
+ * `app_left_secrets`: the secrets that may stand in files which an app has given up. Rows without files have
+ * the secrets of removed apps, which may stand in a log.
  */
 
 import type { Writer } from '../../../node/store/database.ts';

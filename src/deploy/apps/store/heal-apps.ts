@@ -30,7 +30,10 @@ export function unconfirmedIn({ apps }: RecordedApps): readonly RecordedApp[] {
 }
 
 // g[impl healing.apps]
-/** Keeps the apps that are as the recovery file says, and revives the others from it. A signed app waits for its payload in the note `lostApps`. */
+/**
+ * Keeps the apps that are as the recovery file says, and revives the others from it. A signed app waits for
+ * its payload in the note `lostApps`.
+ */
 export function restoreApps(
   store: DeployStore,
   recoveryState: RecordedApps,

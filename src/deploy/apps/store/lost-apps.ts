@@ -1,9 +1,11 @@
 /**
- * Apps and values that a recovery file of 0.4.0 cannot restore. That recovery file has only the digest of a local app's definition, and only the hash of
- * each value beyond 64 KiB. A node heals from one when the damage comes with the reboot of its upgrade, and may have healed before.
+ * Apps and values that a recovery file of 0.4.0 cannot restore. That recovery file has only the digest of a
+ * local app's definition, and only the hash of each value beyond 64 KiB. A node heals from one when the
+ * damage comes with the reboot of its upgrade, and may have healed before.
  *
- * The missing parts are looked for in the damaged database, and later in its copies: a disk may deliver tomorrow what it refuses
- * today. What must always hold: a part is taken only if it has the recorded hash, and a missing part is reported as lost.
+ * The missing parts are looked for in the damaged database, and later in its copies: a disk may deliver
+ * tomorrow what it refuses today. What must always hold: a part is taken only if it has the recorded hash,
+ * and a missing part is reported as lost.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { healingNote } from '../../../node/ports/index.ts';
@@ -29,7 +31,10 @@ export function completedFrom(saved: AppStore, recoveryState: RecordedApps): Req
   return { apps, definitions: [...(recoveryState.definitions ?? []), ...found] };
 }
 
-/** Adds what `restored` lacks to a healing. An earlier loss stays named, and keeps its id and its dismissal unless more is lost. */
+/**
+ * Adds what `restored` lacks to a healing. An earlier loss stays named, and keeps its id and its dismissal
+ * unless more is lost.
+ */
 export function withLosses(healing: Healing, earlier: Healing | null, restored: RecordedApps): Healing {
   const apps = withoutDefinition(restored).map(({ name }) => ({ app: name }));
   const values = restored.apps.flatMap(({ name: app, values }) =>
@@ -40,18 +45,25 @@ export function withLosses(healing: Healing, earlier: Healing | null, restored: 
   const parts = [...apps, ...values.map(({ part }) => part), ...(earlier?.lost ?? [])];
   const lost = [...new Map(parts.map((part) => [keyOf(part), part])).values()];
   if (lost.length === 0) return healing;
-  // Keep the earlier incident only if no value is lost now: a value that it lists may have been set and lost again.
+  // Keep the earlier incident only if no value is lost now: a value that it lists may have been set and lost
+  // again.
   if (values.length === 0 && lost.length === earlier?.lost.length) return { ...earlier, at: healing.at };
   const hashes = Object.fromEntries(values.map(({ part, hash }) => [keyOf(part), hash]));
   return { ...healing, lost, hashes: { ...earlier?.hashes, ...hashes } };
 }
 
-/** Removes a restored app from the lost parts. Otherwise its loss would be reported again when an operator removes the app. */
+/**
+ * Removes a restored app from the lost parts. Otherwise its loss would be reported again when an operator
+ * removes the app.
+ */
 export function withoutLostApp(healing: Healing, name: string): Healing {
   return { ...healing, lost: healing.lost.filter(({ app, param }) => app !== name || param !== undefined) };
 }
 
-/** Stands in for a followed value of which the recovery file has only the hash. Null when the grove has no plain value for it. */
+/**
+ * Stands in for a followed value of which the recovery file has only the hash. Null when the grove has no
+ * plain value for it.
+ */
 export function followedValue(apps: AppStore, app: string, param: string) {
   const mapping = apps.mappingsOf(app).find(({ appParam }) => appParam === param);
   const row = mapping === undefined ? null : apps.groveParam(mapping.groveParam);
@@ -60,7 +72,10 @@ export function followedValue(apps: AppStore, app: string, param: string) {
 }
 
 // g[impl healing.tried-again]
-/** The step that takes back the lost definitions and values in the damaged copy; null if it holds none. `at`: now, RFC 3339 UTC. */
+/**
+ * The step that takes back the lost definitions and values in the damaged copy; null if it holds none. `at`:
+ * now, RFC 3339 UTC.
+ */
 export function findLost(store: DeployStore, { apps: saved }: DeployStore): ((at: string) => void) | null {
   const { apps } = store;
   const healing = store.note(healingNote);

@@ -1,4 +1,7 @@
-/** `grove_param_mappings` and the row beside each: which app param follows which grove param, and how far it has come. */
+/**
+ * `grove_param_mappings` and the row beside each: which app param follows which grove param, and how far it
+ * has come.
+ */
 
 import type { ParamRow } from '../../../node/ports/store.ts';
 import { assert } from '../../../node/protocol/index.ts';
@@ -25,7 +28,10 @@ const countSql = 'SELECT count(*) AS mappings FROM grove_param_mappings';
 const removeSql = 'DELETE FROM grove_param_mappings WHERE app_name = ? AND app_param_name = ?';
 const followable = '(SELECT * FROM grove_params UNION ALL SELECT * FROM grove_facts) AS followed';
 
-/** A column of what a mapping follows. For a join SQLite would copy both tables, whereas a subquery uses their keys. */
+/**
+ * A column of what a mapping follows. For a join SQLite would copy both tables, whereas a subquery uses their
+ * keys.
+ */
 function followedColumn(column: 'name' | 'version_seq'): string {
   return `(SELECT followed.${column} FROM ${followable} WHERE followed.name = grove_param_name)`;
 }
@@ -88,7 +94,10 @@ export function mappingsTable(durable: Writer, verified: (name: string) => Param
     unmap: write('plain', (app: string, appParam: string) => remove.run(app, appParam) > 0),
     markMissed: write('plain', () => missed.run()),
     // g[impl signed.kept-outside]
-    /** Part of the transaction of a grove's first payload: signed apps give up the followed values that this grove lacks. */
+    /**
+     * Part of the transaction of a grove's first payload: signed apps give up the followed values that this
+     * grove lacks.
+     */
     markJoined: (seq: number) => {
       markSigned.run(seq);
     },

@@ -39,7 +39,10 @@ export function withApps(
   return { ...(Object.keys(longValues).length > 0 && { longValues }), definitions, ...own, apps };
 }
 
-/** The apps with their long values. Null for the recovery file of a node that did not deploy, which says nothing about them. */
+/**
+ * The apps with their long values. Null for the recovery file of a node that did not deploy, which says
+ * nothing about them.
+ */
 export function appsIn(recoveryState: object): RecordedApps | null {
   if (!hasApps(recoveryState)) return null;
   const { definitions = [], apps, longValues } = recoveryState;
@@ -76,7 +79,10 @@ export function recordedApps(store: AppStore): Required<RecordedApps> {
   };
 }
 
-/** Creates each of these apps whose definition is recorded. The store revives those that the note `lostApps` lists. */
+/**
+ * Creates each of these apps whose definition is recorded. The store revives those that the note `lostApps`
+ * lists.
+ */
 export function createLocalApps(store: AppStore, recorded: RecordedApps, createdAt: string): void {
   const definitions = new Map(recorded.definitions?.map((definition) => [definition.name, definition]));
   for (const { name, installed } of recorded.apps) {
@@ -99,7 +105,8 @@ export function recordedApp(apps: AppStore, row: AppRow): RecordedApp {
   const hasWindow =
     (definition.window ?? (assignment?.is === 'accepted' ? assignment.definition.window : undefined)) !==
     undefined;
-  // A revived app runs its wanted values at once. Refused ones come from the grove again, and then wait for the window.
+  // A revived app runs its wanted values at once. Refused ones come from the grove again, and then wait for
+  // the window.
   const isRefused =
     hasWindow &&
     hasGoodValues &&

@@ -1,9 +1,10 @@
 /**
  * Prepares the apps in the database of a backup.
  *
- * A backup does not know what the services have run since, but the recovery file of the replaced node does. So an app that has taken anything
- * newer from the grove is revived from that recovery file, as in a healing: it keeps what it ran, and what waited goes on waiting.
- * Without a recovery file the machine may be another one, on which no command has run yet. Each app then runs once, as `outdated-backup.ts` says.
+ * A backup does not know what the services have run since, but the recovery file of the replaced node does.
+ * So an app that has taken anything newer from the grove is revived from that recovery file, as in a healing:
+ * it keeps what it ran, and what waited goes on waiting. Without a recovery file the machine may be another
+ * one, on which no command has run yet. Each app then runs once, as `outdated-backup.ts` says.
  */
 
 import type { RejoinRoute } from '../../../node/ports/store-care.ts';
@@ -58,7 +59,10 @@ export function markAppsCopied(store: Store, at: string, seq: number): void {
 }
 
 // g[impl window.restored-in-place]
-/** Follows `markAppsRestored`. `recoveryState`: of the same node, just before the restore. Returns the apps that are ahead of the backup. */
+/**
+ * Follows `markAppsRestored`. `recoveryState`: of the same node, just before the restore. Returns the apps
+ * that are ahead of the backup.
+ */
 export function keepWhatRan(store: Store, recoveryState: RecoveryState): readonly string[] {
   const restore = store.note(restoreNote);
   const lostApps = store.note(lostAppsNote);
@@ -68,7 +72,8 @@ export function keepWhatRan(store: Store, recoveryState: RecoveryState): readonl
   const recorded = appsIn(recoveryState);
   if (recorded === null) return [];
   store.keepNotes(restoreNote.of({ ...restore, hasRecord: true }));
-  // The recovery file knows no more than the backup about an app that has not worked since an earlier restore.
+  // The recovery file knows no more than the backup about an app that has not worked since an earlier
+  // restore.
   const unknown = new Set(recorded.apps.flatMap(({ name, restored }) => (restored ? name : [])));
   for (const { definition, phase } of store.apps.apps()) {
     const { confirmed } = recorded.apps.find(({ name }) => name === definition.name) ?? {};
@@ -90,7 +95,10 @@ export function keepWhatRan(store: Store, recoveryState: RecoveryState): readonl
   return ahead.map(({ name }) => name);
 }
 
-/** Catching up needs a peer to send the recorded version, and a recovery file at least as recent as the backup. */
+/**
+ * Catching up needs a peer to send the recorded version, and a recovery file at least as recent as the
+ * backup.
+ */
 function canCatchUp(store: Store, way: RejoinRoute): boolean {
   const inForce = store.inForce();
   return (
@@ -100,7 +108,10 @@ function canCatchUp(store: Store, way: RejoinRoute): boolean {
   );
 }
 
-/** Null if the grove has given the app nothing since the backup. Local definitions and values that were set on site are the backup's. */
+/**
+ * Null if the grove has given the app nothing since the backup. Local definitions and values that were set on
+ * site are the backup's.
+ */
 function aheadOf(saved: RecordedApp | undefined, ran: RecordedApp): RecordedApp | null {
   if (!ran.hasWorked) return null;
   if (saved === undefined) return ran.isSigned ? ran : null;

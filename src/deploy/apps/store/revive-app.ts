@@ -1,11 +1,13 @@
 /**
  * Gives an app that was created again the state that the recovery file has of it.
  *
- * The machine still runs what the app put there. So the app must not begin as a new one, whose first failure would take the service
- * away with `on_first_undo`. It gets its last good values back, and its first run is a repair, as after a restore. Whatever the grove has
- * changed meanwhile is then an ordinary change with an ordinary undo.
+ * The machine still runs what the app put there. So the app must not begin as a new one, whose first failure
+ * would take the service away with `on_first_undo`. It gets its last good values back, and its first run is a
+ * repair, as after a restore. Whatever the grove has changed meanwhile is then an ordinary change with an
+ * ordinary undo.
  *
- * An app with `on_drift: report` gets no such repair, which would overwrite an edit. The comparison of its files reports what differs.
+ * An app with `on_drift: report` gets no such repair, which would overwrite an edit. The comparison of its
+ * files reports what differs.
  */
 
 import { healingNote, type NotesAccess } from '../../../node/ports/index.ts';
@@ -102,7 +104,8 @@ function reviveApp(apps: AppStore, recorded: RecordedApp): void {
     unconfirmed != null &&
     (unconfirmed.link !== null || (unconfirmed.mayBeInForce && isSameDefinition && hasWorked && !isLastGood))
   ) {
-    // The service may already run the unconfirmed change, so resume the change and its probation. As a new change it would wait for a working link, or for its window.
+    // The service may already run the unconfirmed change, so resume the change and its probation. As a new
+    // change it would wait for a working link, or for its window.
     const change = { ...changeOf(row()), link: unconfirmed.link };
     apps.changeSafety(app, { phase: { is: 'changing', change, isInherited: true } });
   }
@@ -124,7 +127,10 @@ function valuesFor(apps: AppStore, { name: app, params }: AppDefinition, recorde
   });
 }
 
-/** The undone state does not run again by itself. Without the whole last good state, that state cannot be repaired either. */
+/**
+ * The undone state does not run again by itself. Without the whole last good state, that state cannot be
+ * repaired either.
+ */
 function undonePhase(row: AppRow, recorded: RecordedApp, cause: AppFailure): AppPhase {
   const isGoodKnown =
     recorded.isDefinitionGood && recorded.values.every(({ kept }) => typeof kept !== 'string');

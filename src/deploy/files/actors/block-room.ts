@@ -29,10 +29,14 @@ export function checkRoomActor(needs: RoomNeeds) {
 }
 
 // g[impl blocks.room]
-/** The bytes by which the disk is too small for this source beside the running fetches, after unneeded blocks have gone. */
+/**
+ * The bytes by which the disk is too small for this source beside the running fetches, after unneeded blocks
+ * have gone.
+ */
 export function missingRoom(needs: RoomNeeds, life: LifeNotice, holding: Holding): number {
   const { ports } = needs;
-  // The manifest may use the node's reserved space, because only the manifest tells how many bytes are missing.
+  // The manifest may use the node's reserved space, because only the manifest tells how many bytes are
+  // missing.
   if (holding.manifest === null) return Math.max(0, holding.lackingBytes - ports.blocks.freeBytes());
   const neededBytes = bytesToCome(needs, holding);
   const missing = () => Math.max(0, neededBytes + nodeBytes - ports.blocks.freeBytes());
@@ -40,7 +44,10 @@ export function missingRoom(needs: RoomNeeds, life: LifeNotice, holding: Holding
   return missing();
 }
 
-/** The lacking blocks of this and the running fetches, and all that the apps which wait for one of them will fetch and place. */
+/**
+ * The lacking blocks of this and the running fetches, and all that the apps which wait for one of them will
+ * fetch and place.
+ */
 function bytesToCome({ sources: { holdings, placings } }: RoomNeeds, holding: Holding): number {
   const running = [...holdings.values()].filter(
     (other) => other === holding || (other.progressMs !== null && other.obstacle?.kind !== 'no-room'),
@@ -57,7 +64,10 @@ function bytesToCome({ sources: { holdings, placings } }: RoomNeeds, holding: Ho
 }
 
 // g[impl blocks.collected]
-/** Removes blocks of no kept source, the least recently named first, until the store has its size and the disk has room for `neededBytes` more. */
+/**
+ * Removes blocks of no kept source, the least recently named first, until the store has its size and the disk
+ * has room for `neededBytes` more.
+ */
 export function collectBlocks(
   { sources, earlierSources, ports: { blocks, store } }: RoomNeeds,
   life: LifeNotice,

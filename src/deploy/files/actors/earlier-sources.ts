@@ -1,6 +1,7 @@
 /**
- * The sources that this node has held, as bases for deltas and for a rollback. The block store does not know which app a block belongs to, and a hub does
- * not run the apps. So the list is stored in the database. Losing the list only makes the next transfer larger.
+ * The sources that this node has held, as bases for deltas and for a rollback. The block store does not know
+ * which app a block belongs to, and a hub does not run the apps. So the list is stored in the database.
+ * Losing the list only makes the next transfer larger.
  */
 
 import { declareNote } from '../../../node/ports/index.ts';
@@ -73,7 +74,10 @@ export class EarlierSources {
     return read?.ok ? read.value : null;
   }
 
-  /** The hashes of the stored objects that probably resemble the missing object. For a block of a large file, returns a function that searches for them. */
+  /**
+   * The hashes of the stored objects that probably resemble the missing object. For a block of a large file,
+   * returns a function that searches for them.
+   */
   basesOf(holding: Holding, { sha256 }: ObjectRef): readonly string[] | SearchBases {
     const known = this.#pairings.get(holding);
     const { manifest } = holding;

@@ -1,4 +1,7 @@
-/** How the fetch of some sources stands, as a report says it. Each change costs a report on a metered line, so the figures are coarse. */
+/**
+ * How the fetch of some sources stands, as a report says it. Each change costs a report on a metered line, so
+ * the figures are coarse.
+ */
 import type { FetchProgress } from '../../../node/protocol/index.ts';
 import type { SourceState } from './node-sources.ts';
 
@@ -44,7 +47,10 @@ export function fetchTroubleOf(states: readonly SourceState[]): FetchTrouble | n
   return { code: idleMs < stalledMs ? 'fetching' : 'fetch-stalled', fetch };
 }
 
-/** Rounds up to whole MiB, and above 100 MiB to a multiple of 10 MiB. The free space of a disk changes all the time. */
+/**
+ * Rounds up to whole MiB, and above 100 MiB to a multiple of 10 MiB. The free space of a disk changes all the
+ * time.
+ */
 function roundedUp(bytes: number): number {
   const stepBytes = bytes > 100 * mebibyte ? 10 * mebibyte : mebibyte;
   return Math.ceil(bytes / stepBytes) * stepBytes;

@@ -25,7 +25,10 @@ export class FetchTurns {
     this.#cap = new RateCap(bytesPerSecond);
   }
 
-  /** Grants a request for up to `wantedBytes`. With 0 bytes the fetch keeps its place, and asks again when it is woken or after `waitMs`. */
+  /**
+   * Grants a request for up to `wantedBytes`. With 0 bytes the fetch keeps its place, and asks again when it
+   * is woken or after `waitMs`.
+   */
   take(waiter: Waiter, wantedBytes: number): { readonly bytes: number; readonly waitMs: number } {
     const nowMs = this.#clock.monotonicMs();
     const [first] = this.#waiters.add(waiter);

@@ -1,4 +1,7 @@
-/** Decides which sources a node fetches, and has the blocks removed that it no longer needs. In a grove without files it never takes a step. */
+/**
+ * Decides which sources a node fetches, and has the blocks removed that it no longer needs. In a grove
+ * without files it never takes a step.
+ */
 import type { EventObject } from 'xstate';
 import { callbackActor, whenStoreFails } from '../../../../actors/index.ts';
 import { type Notices, noticesOf } from '../../../../actors/notice-board.ts';

@@ -1,9 +1,10 @@
 /**
  * The actors with which a fetch finds a peer to receive from. Their requests ask for no bytes.
  *
- * Nobody keeps a map of who has which source. When no linked peer has it, the search goes depth first: a peer that is asked to relay
- * answers `later` while it searches in its turn, and `missing` once it has tried its own peers. `later` names the nodes that the peer waits
- * for. A fetch that finds itself among them has met a circle, and asks the next peer.
+ * Nobody keeps a map of who has which source. When no linked peer has it, the search goes depth first: a peer
+ * that is asked to relay answers `later` while it searches in its turn, and `missing` once it has tried its
+ * own peers. `later` names the nodes that the peer waits for. A fetch that finds itself among them has met a
+ * circle, and asks the next peer.
  */
 import type { EventObject } from 'xstate';
 import { callbackActor, noticesOf } from '../../../../actors/index.ts';
@@ -37,7 +38,8 @@ export function seekHolderActor({ sources, fileLinks, ports }: FindNeeds) {
       const tell: (event: FetchEvent) => void = sendBack;
       const holding = sources.fetched(source);
       sources.noteVia(holding, []);
-      // A stalled peer comes last. It might otherwise win every round with a quick answer, and again send nothing.
+      // A stalled peer comes last. It might otherwise win every round with a quick answer, and again send
+      // nothing.
       const promising = () => [...fileLinks.peers()].filter(([peer]) => !stalled.includes(peer));
       const relaysBut = (holder: string | null) => {
         const { reports } = noticesOf(system);
@@ -111,7 +113,10 @@ export function awaitPeerActor({ fileLinks }: FindNeeds) {
 }
 
 // g[impl transfer.news]
-/** Tells a resting fetch that another round may succeed. A hub's links come and go all day, so it first asks that one peer. */
+/**
+ * Tells a resting fetch that another round may succeed. A hub's links come and go all day, so it first asks
+ * that one peer.
+ */
 export function watchLinksActor({ sources, fileLinks }: FindNeeds) {
   return callbackActor<EventObject, RestInput>(({ input, self, system, sendBack, inbox }) => {
     const { source, rounds, timeouts } = input;

@@ -1,4 +1,7 @@
-/** Those who wait for one kind of news from a resource. An actor adds a callback of its inbox, so that its code runs in its own step. */
+/**
+ * Those who wait for one kind of news from a resource. An actor adds a callback of its inbox, so that its
+ * code runs in its own step.
+ */
 export class Listeners<Values extends readonly unknown[] = []> {
   readonly #listeners = new Set<(...values: Values) => void>();
 

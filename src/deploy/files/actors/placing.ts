@@ -18,8 +18,8 @@ export interface Placing {
 
 // g[impl blocks.room]
 /**
- * The app's own store takes each new block once, and each file that differs is written to its target. Private copies are deleted
- * before that. A source whose manifest is not here counts as empty.
+ * The app's own store takes each new block once, and each file that differs is written to its target. Private
+ * copies are deleted before that. A source whose manifest is not here counts as empty.
  */
 export function placingBytes(
   { coming, inPlace }: Placing,

@@ -1,6 +1,6 @@
 /**
- * The objects of uploads of which the leader has only the start. Each source has its own bound, so uploads that run together do not
- * displace each other's objects.
+ * The objects of uploads of which the leader has only the start. Each source has its own bound, so uploads
+ * that run together do not displace each other's objects.
  */
 
 /** An object or a batch, in the form in which it travels. */
@@ -19,9 +19,15 @@ export interface UnfinishedObject extends ObjectForm {
   filledBytes: number;
 }
 
-/** A command line sends four at a time. The others are left from a lost connection, or belong to a second sender of the source. */
+/**
+ * A command line sends four at a time. The others are left from a lost connection, or belong to a second
+ * sender of the source.
+ */
 const objectsPerSourceMax = 16;
-/** Room for one batch of the largest size in each request that a node serves at once. It also bounds what abandoned uploads leave. */
+/**
+ * Room for one batch of the largest size in each request that a node serves at once. It also bounds what
+ * abandoned uploads leave.
+ */
 const bytesMax = 64 * 1_048_576;
 
 // g[impl transfer.upload-pieces]

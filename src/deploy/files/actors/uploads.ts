@@ -1,6 +1,7 @@
 /**
- * The leader's side of an upload. Objects arrive in pieces, because a slow line cannot carry a block within the deadline of a request.
- * The block store is the only lasting state, so any client resumes any upload by asking what is lacking.
+ * The leader's side of an upload. Objects arrive in pieces, because a slow line cannot carry a block within
+ * the deadline of a request. The block store is the only lasting state, so any client resumes any upload by
+ * asking what is lacking.
  */
 
 import type { LifeNotice } from '../../../../machines/notices.ts';
@@ -40,7 +41,10 @@ const startGone = refuse(
 
 export class Uploads implements SourceUploads {
   readonly #unfinished = new UnfinishedObjects();
-  /** Lasts from an upload's first round to its last. So an upload verifies each object once, and the next upload finds new damage. */
+  /**
+   * Lasts from an upload's first round to its last. So an upload verifies each object once, and the next
+   * upload finds new damage.
+   */
   readonly #secured = new WeakMap<Holding, Secured>();
   readonly #needs: UploadNeeds;
   readonly #life: () => LifeNotice;

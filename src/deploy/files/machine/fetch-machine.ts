@@ -1,9 +1,11 @@
 /**
- * The fetch of one source. It asks its linked peers who has the next block, and receives from the first that does. If none does, it asks
- * them in turn to fetch the source for it, beginning with the next hop towards the leader. Such a relay runs this same chart.
+ * The fetch of one source. It asks its linked peers who has the next block, and receives from the first that
+ * does. If none does, it asks them in turn to fetch the source for it, beginning with the next hop towards
+ * the leader. Such a relay runs this same chart.
  *
- * The chart knows no bytes and no position. The blocks in the store say what is still lacking, so a fetch goes on where it stopped after
- * a lost link or a power cut. It runs until the node has the source, or no longer needs it.
+ * The chart knows no bytes and no position. The blocks in the store say what is still lacking, so a fetch
+ * goes on where it stopped after a lost link or a power cut. It runs until the node has the source, or no
+ * longer needs it.
  */
 
 import { assign, cancel, enqueueActions, setup } from 'xstate';
@@ -41,7 +43,9 @@ const stalledMax = 8;
 const backOffsMs = {
   poll: [250, 4_000],
   rest: [1_000, 900_000],
-  /** A relay on a very slow line needs minutes for one block, so a peer gets more time after each time-out. */
+  /**
+   * A relay on a very slow line needs minutes for one block, so a peer gets more time after each time-out.
+   */
   patience: [60_000, 960_000],
 } as const;
 

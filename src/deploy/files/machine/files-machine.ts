@@ -1,6 +1,7 @@
 /**
- * The files of a node. Its keeper decides which sources the node needs, and this machine runs one fetch for each that the node lacks. Its
- * server answers the requests of peers. When one of them fails, the supervisor replaces all: the stored blocks are their only lasting state.
+ * The files of a node. Its keeper decides which sources the node needs, and this machine runs one fetch for
+ * each that the node lacks. Its server answers the requests of peers. When one of them fails, the supervisor
+ * replaces all: the stored blocks are their only lasting state.
  */
 import { enqueueActions, setup } from 'xstate';
 import { unprovidedActor } from '../../../../machines/unprovided.ts';

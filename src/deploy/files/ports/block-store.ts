@@ -1,8 +1,8 @@
 /**
  * Where a node keeps the blocks and manifests of sources, each under its SHA-256.
  *
- * Promises of every implementation: `read` returns only bytes that have the hash; an object that was not flushed may be lost or damaged by
- * a power cut; no method throws.
+ * Promises of every implementation: `read` returns only bytes that have the hash; an object that was not
+ * flushed may be lost or damaged by a power cut; no method throws.
  */
 import type { ObjectRef } from '../rules/manifest.ts';
 
@@ -22,8 +22,8 @@ export interface BlockStore {
   /** Stores the bytes if they have the hash. Null: they are stored. */
   put(sha256: string, bytes: Uint8Array): PutRefusal | null;
   /**
-   * Makes these objects survive a power cut. Resolves to an error message, or null on success. An object that is
-   * flushed already costs no write.
+   * Makes these objects survive a power cut. Resolves to an error message, or null on success. An object that
+   * is flushed already costs no write.
    */
   flush(objects: readonly ObjectRef[]): Promise<string | null>;
   /** Sets `storedMs` of these objects. Absent: objects go in the order in which they were written. */

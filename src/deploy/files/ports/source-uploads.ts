@@ -8,7 +8,10 @@ export interface LackingObject extends ObjectRef {
   readonly offset: number;
   /** The node has instead stored the start of the packed form with this checksum. */
   readonly packed?: { readonly tag: number; readonly offset: number };
-  /** The node has instead stored the start of a batch that begins with this object. Without `tag` the batch arrives plain. */
+  /**
+   * The node has instead stored the start of a batch that begins with this object. Without `tag` the batch
+   * arrives plain.
+   */
   readonly batch?: { readonly parts: number; readonly tag?: number | undefined; readonly offset: number };
 }
 
@@ -19,7 +22,9 @@ export interface UploadPage {
   readonly next: number | null;
 }
 
-/** The whole packed form of an object: its size, its checksum, and the hashes of the bases that it may use. */
+/**
+ * The whole packed form of an object: its size, its checksum, and the hashes of the bases that it may use.
+ */
 export interface PackedForm {
   readonly size: number;
   readonly tag: number;
@@ -43,13 +48,15 @@ export interface SourceUploads {
   /** Null for an object that the node lacks. */
   read?(object: ObjectRef): Uint8Array | null;
   /**
-   * Begins or resumes an upload. Verifies and flushes a page of the source's objects, from this index on. Refuses if the source has no room.
-   * A later round of the same upload leaves out what the earlier rounds have done.
+   * Begins or resumes an upload. Verifies and flushes a page of the source's objects, from this index on.
+   * Refuses if the source has no room. A later round of the same upload leaves out what the earlier rounds
+   * have done.
    */
   begin(source: ObjectRef, from: number, isLaterRound?: boolean): Promise<Result<UploadPage, Refusal>>;
   /**
-   * Refuses a piece that leaves a gap. Ignores one whose object the source does not lack, or whose base is absent. In each case `begin`
-   * says what is still needed. Waits for `pause` between the steps that store a batch.
+   * Refuses a piece that leaves a gap. Ignores one whose object the source does not lack, or whose base is
+   * absent. In each case `begin` says what is still needed. Waits for `pause` between the steps that store a
+   * batch.
    */
   put(source: ObjectRef, piece: UploadPiece, pause?: () => Promise<void>): Promise<Result<null, Refusal>>;
   /** Begins to fetch a source from peers, or says how its fetch stands. A call after `failed` begins anew. */

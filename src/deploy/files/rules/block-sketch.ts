@@ -1,9 +1,9 @@
 /**
  * Finds the old blocks that share content with a new block, wherever that content has moved in its file.
  *
- * A rolling hash picks about 32 places of a block by their content alone, and the hashes of these places are the block's sketch. Equal
- * content has equal hashes at any offset. So a node that lacks a block needs only its sketch to choose among the blocks that it has.
- * A wrong sketch costs only bytes.
+ * A rolling hash picks about 32 places of a block by their content alone, and the hashes of these places are
+ * the block's sketch. Equal content has equal hashes at any offset. So a node that lacks a block needs only
+ * its sketch to choose among the blocks that it has. A wrong sketch costs only bytes.
  */
 import { dataViewOf } from '../../../node/protocol/index.ts';
 import { basesMax } from './file-frames.ts';
@@ -76,7 +76,10 @@ export class BaseFinder {
     return [...new Set([...cover.blocks, ...neighbours, ...guesses])].slice(0, basesMax);
   }
 
-  /** Greedy set cover: each chosen block has the most hashes that are still lacking. Of equal blocks the first wins. */
+  /**
+   * Greedy set cover: each chosen block has the most hashes that are still lacking. Of equal blocks the first
+   * wins.
+   */
   *#cover(sketch: Sketch, candidates: readonly ObjectRef[]) {
     for (const { sha256 } of candidates) {
       if (this.#sketches.has(sha256)) continue;

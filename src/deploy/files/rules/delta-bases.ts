@@ -1,15 +1,21 @@
-/** Which earlier source, and which of its blocks, probably resemble a new one. A wrong guess costs only bytes. */
+/**
+ * Which earlier source, and which of its blocks, probably resemble a new one. A wrong guess costs only bytes.
+ */
 import { groupedBy } from '../../../node/protocol/index.ts';
 import type { BaseCandidates } from './block-sketch.ts';
 import { basesMax } from './file-frames.ts';
 import { blockBytes, blocksOfFile, type Manifest, type ObjectRef, type SourceFile } from './manifest.ts';
 import type { AppSource } from './source-pins.ts';
 
-/** A new path is compared with this many earlier paths before it, and after it, in the order of `fromName`. */
+/**
+ * A new path is compared with this many earlier paths before it, and after it, in the order of `fromName`.
+ */
 const neighboursMax = 32;
 
 // g[impl transfer.bases]
-/** The source with the most similar path, if possible of the same app. `held`: the most recently named first. */
+/**
+ * The source with the most similar path, if possible of the same app. `held`: the most recently named first.
+ */
 export function predecessorOf(source: AppSource, held: readonly AppSource[]): AppSource | undefined {
   const rank = ({ app, path }: AppSource) => (app === source.app ? 3 : 0) + likeness(path, source.path);
   return held
@@ -35,7 +41,10 @@ export function basesBetween(earlier: Manifest, next: Manifest): (sha256: string
   };
 }
 
-/** A file follows the file with its path. A new path follows the most similar files of the first kind of relatives that it has. */
+/**
+ * A file follows the file with its path. A new path follows the most similar files of the first kind of
+ * relatives that it has.
+ */
 function pairFiles(earlier: Manifest, next: Manifest): (file: SourceFile) => readonly SourceFile[] {
   const byPath = new Map(earlier.files.map((file) => [file.path, file]));
   const staying = new Set(next.files.map(({ path }) => path));
@@ -62,7 +71,10 @@ function pairFiles(earlier: Manifest, next: Manifest): (file: SourceFile) => rea
   };
 }
 
-/** Returns a function that gives a file's nearest neighbours among those of `files` with the same key. Most releases never call it. */
+/**
+ * Returns a function that gives a file's nearest neighbours among those of `files` with the same key. Most
+ * releases never call it.
+ */
 function relativesBy(files: readonly SourceFile[], keyOf: (path: string) => string) {
   const entryOf = (file: SourceFile) => ({ file, order: fromName(file.path).join('/') });
   let families: ReadonlyMap<string, readonly SourceFile[]> | undefined;
@@ -93,7 +105,10 @@ const directoryOf = (path: string) => path.slice(0, path.lastIndexOf('/') + 1);
 const nameOf = (path: string) => path.slice(path.lastIndexOf('/') + 1);
 /** A numeric suffix, as in `till-1.2`, does not count. */
 const extensionOf = (path: string) => /\.[a-z][a-z\d]*$/i.exec(path)?.[0] ?? '';
-/** Cuts each name at its first word with a digit, which is mostly a version or a hash: `vite@5.4.1_less@4.2.0/` becomes `vite@/`. */
+/**
+ * Cuts each name at its first word with a digit, which is mostly a version or a hash:
+ * `vite@5.4.1_less@4.2.0/` becomes `vite@/`.
+ */
 const withoutVersions = (directory: string) => directory.replace(/(?<![a-z])[a-z]*\d[^/]*/gi, '');
 /** The names of a path, the file's own first. A renamed directory leaves the start of this list unchanged. */
 const fromName = (path: string) => path.split('/').reverse();
@@ -103,7 +118,10 @@ function sharedLastNames(left: string, right: string): number {
   return [...fromName(left), ''].findIndex((name, index) => name !== others[index]);
 }
 
-/** The share of common words, and more for equal paths. Numbers do not count, because they are mostly versions. */
+/**
+ * The share of common words, and more for equal paths. Numbers do not count, because they are mostly
+ * versions.
+ */
 function likeness(left: string, right: string): number {
   if (left === right) return 2;
   const wordsOf = (path: string) => new Set(path.match(/\p{L}[\p{L}\d]*/gu));

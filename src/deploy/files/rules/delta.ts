@@ -1,10 +1,11 @@
 /**
  * A delta says how to build some bytes from a base that the receiver has.
  *
- * It is the length of its steps, the steps, and the literal bytes. A step is three numbers: how many literals to take, how many bytes to
- * copy from the base then, and by how much the distance between the positions in base and result changes before that copy. A rebuilt
- * program differs in thousands of addresses with equal stretches between them, so most steps keep the distance and compress very well.
- * Numbers are LEB128, and the signed one is zigzag-encoded.
+ * It is the length of its steps, the steps, and the literal bytes. A step is three numbers: how many literals
+ * to take, how many bytes to copy from the base then, and by how much the distance between the positions in
+ * base and result changes before that copy. A rebuilt program differs in thousands of addresses with equal
+ * stretches between them, so most steps keep the distance and compress very well. Numbers are LEB128, and the
+ * signed one is zigzag-encoded.
  */
 import { dataViewOf, joinBytes } from '../../../node/protocol/index.ts';
 
@@ -57,7 +58,10 @@ export function makeDelta(base: Uint8Array, result: Uint8Array): Uint8Array {
 }
 
 // g[impl transfer.delta]
-/** A peer chooses `delta`. Null unless it builds exactly `size` bytes, from within the base and with all its literals. */
+/**
+ * A peer chooses `delta`. Null unless it builds exactly `size` bytes, from within the base and with all its
+ * literals.
+ */
 export function applyDelta(base: Uint8Array, delta: Uint8Array, size: number): Uint8Array | null {
   let cursor = 0;
   /** A number that is cut off or too long is infinite, and so fails every bound. */

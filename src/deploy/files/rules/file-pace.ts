@@ -1,9 +1,10 @@
 /**
  * How fast files cross a site's line.
  *
- * A sender that is left to itself fills the queue of the slowest router, and a version then waits behind many seconds of file. So the
- * asker sets the pace: it has only as many bytes outstanding as it received in the last four round trips of the idle line. That keeps the
- * line busy, and its queue about three round trips long. Bytes are those on the line, and times are monotonic milliseconds.
+ * A sender that is left to itself fills the queue of the slowest router, and a version then waits behind many
+ * seconds of file. So the asker sets the pace: it has only as many bytes outstanding as it received in the
+ * last four round trips of the idle line. That keeps the line busy, and its queue about three round trips
+ * long. Bytes are those on the line, and times are monotonic milliseconds.
  */
 import { sliceBytesMax } from './file-frames.ts';
 
@@ -18,8 +19,8 @@ const slicesPerWindow = 4;
 /** About what a request and the head of its answer add on the line. */
 const sliceOverheadBytes = 128;
 /**
- * The minimum that an object's first request reserves in the window. The answer counts with the same minimum, or
- * tiny deltas would never widen the window.
+ * The minimum that an object's first request reserves in the window. The answer counts with the same minimum,
+ * or tiny deltas would never widen the window.
  */
 const reservedBytesMin = 256;
 
@@ -55,7 +56,10 @@ export class FetchWindow {
   }
 }
 
-/** Guesses the length of an object on the line from those before it. Too low a guess costs a second request, and too high a guess leaves the line idle. */
+/**
+ * Guesses the length of an object on the line from those before it. Too low a guess costs a second request,
+ * and too high a guess leaves the line idle.
+ */
 export class PackedSizes {
   #share = 1;
 
@@ -80,11 +84,15 @@ const ratePeriodMs = 5_000;
 
 // g[impl transfer.thin-batches]
 /**
- * Nothing of a batch is stored before all of it has arrived, and a restart loses the rest. So a batch should take only `batchMs`. A fetch
- * begins with full batches, because a few slices do not tell a line's rate, and abandons a batch that turns out to take too long.
+ * Nothing of a batch is stored before all of it has arrived, and a restart loses the rest. So a batch should
+ * take only `batchMs`. A fetch begins with full batches, because a few slices do not tell a line's rate, and
+ * abandons a batch that turns out to take too long.
  */
 export class BatchPace {
-  /** What `batchMs` bring at the rate of the last two periods, the latest last. One slow period may be a passing stall. */
+  /**
+   * What `batchMs` bring at the rate of the last two periods, the latest last. One slow period may be a
+   * passing stall.
+   */
   #lineBytes: readonly number[] = [];
   #period: { readonly startMs: number; bytes: number } | null = null;
 
@@ -98,14 +106,20 @@ export class BatchPace {
     this.#period = { startMs: nowMs, bytes: 0 };
   }
 
-  /** The size of the next batch: `bytesMax`, halved as often as needed. So sites on similar lines ask for the same batches. */
+  /**
+   * The size of the next batch: `bytesMax`, halved as often as needed. So sites on similar lines ask for the
+   * same batches.
+   */
   batchBytes(bytesMax: number, sizes: PackedSizes): number {
     let bytes = bytesMax;
     while (bytes > batchBytesMin && bytes > sizes.sizeFor(this.#lineBytesMax)) bytes /= 2;
     return bytes;
   }
 
-  /** Whether to abandon a batch whose transfer of `lineBytes` would take too long. Never once a quarter of it has arrived. */
+  /**
+   * Whether to abandon a batch whose transfer of `lineBytes` would take too long. Never once a quarter of it
+   * has arrived.
+   */
   isTooLong(lineBytes: number, arrivedBytes: number): boolean {
     return arrivedBytes < lineBytes / 4 && lineBytes > 2 * Math.max(batchBytesMin, this.#lineBytesMax);
   }

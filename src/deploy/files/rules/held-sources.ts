@@ -1,6 +1,7 @@
 /**
- * Which of the sources that a node has held are an app's previous release: those that the node stopped using last.
- * The order of versions does not tell. An app uses its last good release beyond a failed one, and other groups run other releases.
+ * Which of the sources that a node has held are an app's previous release: those that the node stopped using
+ * last. The order of versions does not tell. An app uses its last good release beyond a failed one, and other
+ * groups run other releases.
  */
 import type { AppSource } from './source-pins.ts';
 
@@ -9,7 +10,10 @@ export interface HeldSource extends AppSource {
 }
 
 // g[impl blocks.collected]
-/** `whole`: the named sources that the node has. `wanted`: the hashes that its apps need. Sources with a use come first, and then the most recently named. */
+/**
+ * `whole`: the named sources that the node has. `wanted`: the hashes that its apps need. Sources with a use
+ * come first, and then the most recently named.
+ */
 export function withUses(
   before: readonly HeldSource[],
   whole: readonly AppSource[],

@@ -1,12 +1,14 @@
 /**
  * The manifest of a source: the list of its files, with the hashes of their blocks.
  *
- * A signed definition has the hash of the manifest, and the manifest has the hash of every block. So the signer chooses each byte, and it
- * does not matter which peer delivers them. The first line is `grove-source 1 file` or `grove-source 1 directory`. Each further line is one
- * file: `x` or `-` for the executable bit, its size, the hashes of its blocks (`-` for an empty file), and its path.
+ * A signed definition has the hash of the manifest, and the manifest has the hash of every block. So the
+ * signer chooses each byte, and it does not matter which peer delivers them. The first line is
+ * `grove-source 1 file` or `grove-source 1 directory`. Each further line is one file: `x` or `-` for the
+ * executable bit, its size, the hashes of its blocks (`-` for an empty file), and its path.
  *
- * Form 2 has room for links and for more files. Its paths begin with the number of directories that they share with the line before,
- * and leave these out. A link is `l 0 -`, its path, a tab and its text. Grove 0.6.0 reads only form 1, so a source has form 1 if it fits.
+ * Form 2 has room for links and for more files. Its paths begin with the number of directories that they
+ * share with the line before, and leave these out. A link is `l 0 -`, its path, a tab and its text. Grove
+ * 0.6.0 reads only form 1, so a source has form 1 if it fits.
  */
 import { exceedsBytes, type Result, utf8Bytes } from '../../../node/protocol/index.ts';
 
@@ -27,13 +29,18 @@ export interface ObjectRef {
 }
 
 export interface SourceFile {
-  /** Relative to the source's directory, with `/` between names. A source that is one file has that file's name. */
+  /**
+   * Relative to the source's directory, with `/` between names. A source that is one file has that file's
+   * name.
+   */
   readonly path: string;
   readonly isExecutable: boolean;
   readonly size: number;
   /** The SHA-256 of each block. Only the last block is shorter than `blockBytes`. */
   readonly blocks: readonly string[];
-  /** The text of a symbolic link, which has no size and no blocks. No path of a manifest lies below a link. */
+  /**
+   * The text of a symbolic link, which has no size and no blocks. No path of a manifest lies below a link.
+   */
   readonly link?: string;
 }
 
@@ -43,7 +50,10 @@ export interface Manifest {
   readonly files: readonly SourceFile[];
 }
 
-/** Sorts the files, so that equal sources have equal manifests. `readManifest` says whether the result is valid. */
+/**
+ * Sorts the files, so that equal sources have equal manifests. `readManifest` says whether the result is
+ * valid.
+ */
 export function encodeManifest({ kind, files }: Manifest): Uint8Array {
   const sorted = { kind, files: files.toSorted((left, right) => (left.path < right.path ? -1 : 1)) };
   return utf8Bytes(manifestText(sorted, manifestForm(sorted)));

@@ -1,9 +1,11 @@
 /**
- * How a signed text names its sources: each by a pin, `grove-source:SHA256:SIZE`, which has the hash and the size of its manifest.
- * The pin of a manifest of form 2 ends with `:2`, so the signed text alone shows that older releases cannot read the manifest.
+ * How a signed text names its sources: each by a pin, `grove-source:SHA256:SIZE`, which has the hash and the
+ * size of its manifest. The pin of a manifest of form 2 ends with `:2`, so the signed text alone shows that
+ * older releases cannot read the manifest.
  *
- * A hub carries the files of apps that it does not run, and whose signers it may not know. It finds their pins without parsing a
- * definition. Such a pin only lets a node store and pass on blocks: a member places files by the pins of a verified definition.
+ * A hub carries the files of apps that it does not run, and whose signers it may not know. It finds their
+ * pins without parsing a definition. Such a pin only lets a node store and pass on blocks: a member places
+ * files by the pins of a verified definition.
  */
 
 import { appValues, type Payload, readSignedApp, withAllTried } from '../../../node/protocol/index.ts';
@@ -59,7 +61,10 @@ export function namedSources(payload: Payload): readonly AppSource[] {
   return [...new Map(found.map((source) => [source.sha256, source])).values()];
 }
 
-/** The text of a signed app without its signature and its pins, for a comparison beside which the changed files are named. */
+/**
+ * The text of a signed app without its signature and its pins, for a comparison beside which the changed
+ * files are named.
+ */
 export function withoutHashes(value: string | null): string | null {
   const read = readSignedApp(value ?? '');
   return read.ok ? read.value.text.replace(/grove-source:[0-9a-f:]+/g, '…') : value;

@@ -1,4 +1,7 @@
-/** Notices a dpkg that stays broken. apt then fails for every app, for security updates and for Grove's own upgrade. */
+/**
+ * Notices a dpkg that stays broken. apt then fails for every app, for security updates and for Grove's own
+ * upgrade.
+ */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Problem } from '../../../node/operator/index.ts';
@@ -10,7 +13,10 @@ const entry = /^Package: (\S+)\n(?:(?:Essential|Protected): .*\n)*Status: \S+ \S
 
 type PackageState = readonly [name: string, state: string];
 
-/** What the looks have found. It outlives the actor, so that a replacement does not report broken packages as mended. */
+/**
+ * What the looks have found. It outlives the actor, so that a replacement does not report broken packages as
+ * mended.
+ */
 export class DpkgWatch {
   /** The packages that stay unfinished. */
   broken: readonly string[] = [];
@@ -54,7 +60,10 @@ export class DpkgWatch {
     }
   }
 
-  /** dpkg writes each new state to a numbered file. A killed dpkg has not merged these files into `status`. Oldest first. */
+  /**
+   * dpkg writes each new state to a numbered file. A killed dpkg has not merged these files into `status`.
+   * Oldest first.
+   */
   #journal(): readonly string[] {
     const directory = join(this.#directory, 'updates');
     const names = existsSync(directory) ? readdirSync(directory).sort() : [];

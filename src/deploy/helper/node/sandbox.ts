@@ -1,4 +1,6 @@
-/** Tells operators when the sandbox of the node's service is what stops an app, or hides what the app writes. */
+/**
+ * Tells operators when the sandbox of the node's service is what stops an app, or hides what the app writes.
+ */
 import { readFileSync } from 'node:fs';
 import { type AppDefinition, reportsDeniedRights } from '../../apps/rules/index.ts';
 import type { ChangeOutcome } from '../../ports.ts';

@@ -1,6 +1,6 @@
 /**
- * System apps as the node sees them: it sends their changes to the helper, or carries them out itself when it has the rights,
- * and it takes no definition that the helper would not honour.
+ * System apps as the node sees them: it sends their changes to the helper, or carries them out itself when it
+ * has the rights, and it takes no definition that the helper would not honour.
  */
 
 import { join } from 'node:path';
@@ -49,7 +49,10 @@ export class SystemApps {
   /** The port for all apps of the node. */
   readonly changes: AppChanges;
   readonly verifier: DefinitionVerifier;
-  /** The node's `apps_dir`, in which a node without a helper sets aside the file of an app that follows the grove. */
+  /**
+   * The node's `apps_dir`, in which a node without a helper sets aside the file of an app that follows the
+   * grove.
+   */
   appsDir: string | null = null;
   /** Called when the helper has fallen silent, or answers again. */
   helperChanged: () => void = () => {};
@@ -57,7 +60,10 @@ export class SystemApps {
   helperAnswers: () => void = () => {};
   /** The actor `dpkgWatch` updates this record, and runs only on a node with a helper. */
   readonly dpkg = new DpkgWatch();
-  /** By the target of a file with an open secret: whether a directory hid it from other users at its last comparison. */
+  /**
+   * By the target of a file with an open secret: whether a directory hid it from other users at its last
+   * comparison.
+   */
   readonly shutOff = new Map<string, boolean>();
   readonly #signed: SignedApps;
   readonly #helper: HelperClient | null;

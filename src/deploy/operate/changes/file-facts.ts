@@ -1,4 +1,7 @@
-/** What the leader learns from a params file that it applies. A dry run must teach it nothing, because that would lift a guard. */
+/**
+ * What the leader learns from a params file that it applies. A dry run must teach it nothing, because that
+ * would lift a guard.
+ */
 
 import { fileRecordAt, fileRecordNotes } from '../../../../actors/index.ts';
 import {
@@ -29,7 +32,10 @@ export interface AppliedFile {
   readonly isTyped: boolean;
 }
 
-/** `isPublished`: the grove has the whole file by now. Only then is it certain that the file's secrets differ from the secrets that were taken back. */
+/**
+ * `isPublished`: the grove has the whole file by now. Only then is it certain that the file's secrets differ
+ * from the secrets that were taken back.
+ */
 export function factsOf({ store }: DeployNode, file: AppliedFile, isPublished = false): FileFacts {
   const { request, current, edit } = file;
   const { takenBack, deployed } = fileRecordAt(store, current);
@@ -46,7 +52,8 @@ export function factsOf({ store }: DeployNode, file: AppliedFile, isPublished = 
 /** Updates the file record after an apply, even after an apply that published nothing. */
 export function learnFrom(node: DeployNode, file: AppliedFile, now: Payload, isPublished: boolean): void {
   const record = fileRecordAt(node.store, now);
-  // Keep the entries that a person took back after this file was compared with the grove: the file cannot have settled them.
+  // Keep the entries that a person took back after this file was compared with the grove: the file cannot
+  // have settled them.
   const later = new Set(record.takenBack.filter(({ seq }) => seq > file.current.seq).map(takenBackKey));
   const facts = factsOf(node, file, isPublished);
   const learned = withFileFacts(record, {
@@ -57,7 +64,10 @@ export function learnFrom(node: DeployNode, file: AppliedFile, now: Payload, isP
 }
 
 // g[impl taken-back.values]
-/** Whether the file no longer has a state that was taken back. If a later file brings that state back, it does so on purpose. */
+/**
+ * Whether the file no longer has a state that was taken back. If a later file brings that state back, it does
+ * so on purpose.
+ */
 function isGoneFrom({ request, current, edit, unset }: AppliedFile, isPublished: boolean) {
   const [plain, sealed] = [byPlace(edit.set ?? []), byPlace(edit.secrets ?? [])];
   const removed = byPlace([...(edit.unset ?? []), ...unset]);
@@ -66,7 +76,8 @@ function isGoneFrom({ request, current, edit, unset }: AppliedFile, isPublished:
     ...current,
     groups: editedGroups(current.groups, edit.groups ?? []),
   });
-  // A missing entry counts as gone only if the file prunes. Otherwise another params file may still have the entry.
+  // A missing entry counts as gone only if the file prunes. Otherwise another params file may still have the
+  // entry.
   const isWhole = request.prune === true;
   return (one: TakenBack): boolean => {
     const { on = '', was } = one;

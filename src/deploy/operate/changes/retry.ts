@@ -1,4 +1,7 @@
-/** Asks members to try again what they undid or failed: by `retry`, and by `set` of a value that they have undone. `restart` and `apps resume` travel the same way. */
+/**
+ * Asks members to try again what they undid or failed: by `retry`, and by `set` of a value that they have
+ * undone. `restart` and `apps resume` travel the same way.
+ */
 
 import { type ChangeOptions, change, namingTheLeader, numbered } from '../../../node/operator/change.ts';
 import { type NamedMember, Names, wantedVersion } from '../../../node/operator/index.ts';
@@ -25,7 +28,10 @@ import { someOf } from '../review/change-effects.ts';
 type RetryRequest = ChangeOptions & { readonly app?: string | undefined; readonly on?: string | undefined };
 type AppRequest = ChangeOptions & { readonly app: string; readonly on: string };
 
-/** Publishes the request even if no report shows a failure, because a report may be on its way or its member off. */
+/**
+ * Publishes the request even if no report shows a failure, because a report may be on its way or its member
+ * off.
+ */
 export async function retryApps(
   call: DeployCaller,
   { app, on, ...options }: RetryRequest,
@@ -42,7 +48,9 @@ export async function retryApps(
   ]);
 }
 
-/** Publishes the request also for members whose app does not work by their last report: each member decides. */
+/**
+ * Publishes the request also for members whose app does not work by their last report: each member decides.
+ */
 export async function restartApp(
   call: DeployCaller,
   request: AppRequest,
@@ -65,7 +73,10 @@ export async function restartApp(
   return answer(published.value, { restart: published.value.members }, notes);
 }
 
-/** Publishes the request also for members whose last report shows no hold, because that report may be outdated. */
+/**
+ * Publishes the request also for members whose last report shows no hold, because that report may be
+ * outdated.
+ */
 export async function resumeApp(call: DeployCaller, request: AppRequest): Promise<Result<Resumed, Refusal>> {
   const published = await publishForApp(call, request, { resume: true });
   if (!published.ok) return published;
@@ -106,7 +117,10 @@ export async function refuseUnknownApp(call: DeployCaller, app: string): Promise
   return unknown && refuse('not_found', guardTable['unknown-app'].words(unknown).text);
 }
 
-/** Finds a mistyped name. Any name passes while a member's list is incomplete, or a refused definition may have that name. */
+/**
+ * Finds a mistyped name. Any name passes while a member's list is incomplete, or a refused definition may
+ * have that name.
+ */
 async function unknownApp(
   { node }: DeployCaller,
   app: string,
@@ -121,8 +135,9 @@ async function unknownApp(
 }
 
 /**
- * Follows a `set`, whose answer is `set`, with a retry if members have undone that very value. They had it already when the `set`
- * changed nothing, or when it gave a group or a member the value that they got from another level.
+ * Follows a `set`, whose answer is `set`, with a retry if members have undone that very value. They had it
+ * already when the `set` changed nothing, or when it gave a group or a member the value that they got from
+ * another level.
  */
 export async function retryValue(
   call: DeployCaller,

@@ -6,8 +6,9 @@ import type { AppPreviewView } from '../../apps/rules/app-difference.ts';
 import type { AppDefinition } from '../../apps/rules/app-types.ts';
 
 /**
- * `retrying`: the last operation failed and will be retried. `held`: nothing is tried until an operator asks. `probation`:
- * the last change waits for its verdict. `rolled-back`: it was undone, and is not tried again. `waiting`: for its maintenance window.
+ * `retrying`: the last operation failed and will be retried. `held`: nothing is tried until an operator asks.
+ * `probation`: the last change waits for its verdict. `rolled-back`: it was undone, and is not tried again.
+ * `waiting`: for its maintenance window.
  */
 export type AppState =
   | 'not-installed'
@@ -40,9 +41,15 @@ export interface AppParamView extends Partial<ValueSource> {
   readonly default_value: string | null;
   readonly description: string;
   readonly secret: boolean;
-  /** Only while the app runs with another value than `value`, as after an undo. Null if it runs without a value, and for a secret. */
+  /**
+   * Only while the app runs with another value than `value`, as after an undo. Null if it runs without a
+   * value, and for a secret.
+   */
   readonly runs_with?: string | null;
-  /** The value that the app should have, or the default when none is set. Null without either, and always null for a secret. */
+  /**
+   * The value that the app should have, or the default when none is set. Null without either, and always null
+   * for a secret.
+   */
   readonly value: string | null;
   readonly is_set: boolean;
   /** The param that it follows. */
@@ -74,7 +81,10 @@ export interface OperationView {
   readonly output: string | null;
   /** `output` without the text that was taken from `checks`. Absent if there is none. */
   readonly own_output?: string | null;
-  /** Its checks, and the last health checks that passed and failed with its values, oldest first. Absent: none ran. */
+  /**
+   * Its checks, and the last health checks that passed and failed with its values, oldest first. Absent: none
+   * ran.
+   */
   readonly checks?: readonly {
     readonly name: string;
     readonly state: 'passed' | 'failed';
@@ -92,7 +102,9 @@ export interface AppView {
   readonly since?: string;
   /** By the checks of `confirm.every`. */
   readonly health?: AppHealth;
-  /** When that verdict began, at the earliest with the node's start. Absent for an app that is not watched. */
+  /**
+   * When that verdict began, at the earliest with the node's start. Absent for an app that is not watched.
+   */
   readonly health_since?: string;
   /** While the app's maintenance window is closed. */
   readonly window_opens_at?: string;

@@ -27,7 +27,10 @@ export interface RetriedMembers {
   readonly held: Named;
 }
 
-/** The members that a restart request addresses, by their last reports. Members without the app are in no list. */
+/**
+ * The members that a restart request addresses, by their last reports. Members without the app are in no
+ * list.
+ */
 export interface RestartedMembers {
   readonly asked: Named;
   /** Those of the asked members that are off. Absent without any. */

@@ -21,7 +21,10 @@ export interface SignedDefinition {
   readonly digest: string;
   /** The fingerprint of the signing key, as `ssh-keygen -l` prints it. */
   readonly signer: string;
-  /** The number of the release: the version that first published the definition. Absent where the history lacks that version. */
+  /**
+   * The number of the release: the version that first published the definition. Absent where the history
+   * lacks that version.
+   */
   readonly seq?: number;
   readonly published_at?: string;
   /** Of that version, if this node published it. */
@@ -69,7 +72,10 @@ export interface MemberApp extends Partial<NextSteps> {
   readonly since: string | null;
   /** The version whose values the app runs; null when it runs none of the grove. */
   readonly seq: number | null;
-  /** Up to eight values that differ between members, then the first three set values and defaults. Empty if report or history lacks them. */
+  /**
+   * Up to eight values that differ between members, then the first three set values and defaults. Empty if
+   * report or history lacks them.
+   */
   readonly values: readonly RunningValue[];
   /** `values` or `seq` as text, such as `release=1.6`. */
   readonly runs: string;
@@ -79,9 +85,15 @@ export interface MemberApp extends Partial<NextSteps> {
   readonly cause_seq?: number;
   /** The end of the failed command's output, with `tell_leader`. Never for a key with the role `read`. */
   readonly output?: string;
-  /** What the last passed health check printed after `status: `, with `tell_leader`. Never for a key with the role `read`. */
+  /**
+   * What the last passed health check printed after `status: `, with `tell_leader`. Never for a key with the
+   * role `read`.
+   */
   readonly status?: string;
-  /** When the member last reported `status`. For an app that is not healthy or not watched, when its check printed the line. */
+  /**
+   * When the member last reported `status`. For an app that is not healthy or not watched, when its check
+   * printed the line.
+   */
   readonly status_as_of?: string;
   /** `output` only repeats words of `reason`, as when the command printed nothing. */
   readonly is_output_in_reason?: true;
@@ -117,13 +129,22 @@ export interface FleetApp {
   readonly members_count: number;
   /** How many members are in each state, worst first. */
   readonly states: { readonly [State in FleetState]?: number };
-  /** The ten most common texts of `runs`. Values that differ from site to site are left out, or read `(per site)`. */
+  /**
+   * The ten most common texts of `runs`. Values that differ from site to site are left out, or read
+   * `(per site)`.
+   */
   readonly running: readonly { readonly runs: string; readonly members_count: number }[];
-  /** The signed definitions that run. One that the history no longer has comes with 12 digits and the signer `an unknown key`. */
+  /**
+   * The signed definitions that run. One that the history no longer has comes with 12 digits and the signer
+   * `an unknown key`.
+   */
   readonly definitions: readonly CountedDefinition[];
   /** The releases that run, newest first. Absent when empty. */
   readonly releases?: readonly RunningRelease[];
-  /** Assigned definitions that do not run: members wait for them, or have refused them or failed with them. Absent when empty. */
+  /**
+   * Assigned definitions that do not run: members wait for them, or have refused them or failed with them.
+   * Absent when empty.
+   */
   readonly waiting_definitions?: readonly CountedDefinition[];
   readonly failed_definitions?: readonly CountedDefinition[];
   /** A place of the app has an earlier release to go back to. Absent for an app without releases. */
@@ -134,7 +155,9 @@ export interface FleetApp {
 
 /** Members that are missing from the counts for one cause. */
 export interface FleetGap {
-  /** `cut`: the report had no room for all apps. `without`: the member has no apps, or lacks the named app. */
+  /**
+   * `cut`: the report had no room for all apps. `without`: the member has no apps, or lacks the named app.
+   */
   readonly cause: 'unreported' | 'cut' | 'without';
   /** Such as `does not report its apps`. */
   readonly text: string;
@@ -198,8 +221,9 @@ export interface NewestSigners extends ShownSigners {
 
 export interface MemberSigners extends NamedMember {
   /**
-   * `differs`: it trusts other keys than the newest list has. `unknown`: it has not reported its keys, or cannot read its
-   * list. `current`: it trusts the keys of the newest list. `unordered`: no list has a serial number. `none`: it trusts no key.
+   * `differs`: it trusts other keys than the newest list has. `unknown`: it has not reported its keys, or
+   * cannot read its list. `current`: it trusts the keys of the newest list. `unordered`: no list has a serial
+   * number. `none`: it trusts no key.
    */
   readonly state: 'differs' | 'unknown' | 'current' | 'unordered' | 'none';
   /** Null when the state is `unknown`. */

@@ -15,7 +15,10 @@ export interface Published extends Pick<Changed, 'notes' | 'new_readers'> {
   readonly trial?: number;
   /** The version with new members' first own values, which skip the trial. `changes` has those too. */
   readonly first_values_seq?: number;
-  /** In a dry run that changes groups: the params whose own values stay in a trial, also for a group's new member. */
+  /**
+   * In a dry run that changes groups: the params whose own values stay in a trial, also for a group's new
+   * member.
+   */
   readonly own_to_try?: readonly string[];
   /** New params that no app is known to follow. Absent without any. */
   readonly unfollowed?: readonly UnfollowedName[];
@@ -25,11 +28,17 @@ export interface Published extends Pick<Changed, 'notes' | 'new_readers'> {
   readonly hours?: string;
   /** Mistakes in the signed apps and groups that the change concerns, at most 40. Absent without any. */
   readonly findings?: readonly Finding[];
-  /** For the first 20 changed params: how many of the members that get the value follow it. Without apps, only watched params. */
+  /**
+   * For the first 20 changed params: how many of the members that get the value follow it. Without apps, only
+   * watched params.
+   */
   readonly concerns?: readonly Concern[];
   /** The version asks members to try again. */
   readonly retry?: AskedRetry;
-  /** A file's values that stay unpublished, because nobody can try them. `is_new`: no earlier run has left this value out. `is_frozen`: the hours `never` are the cause. */
+  /**
+   * A file's values that stay unpublished, because nobody can try them. `is_new`: no earlier run has left
+   * this value out. `is_frozen`: the hours `never` are the cause.
+   */
   readonly left_out?: readonly {
     readonly name: string;
     readonly group?: string;
@@ -45,7 +54,9 @@ export interface Published extends Pick<Changed, 'notes' | 'new_readers'> {
 }
 
 export interface ParamPublished extends Published, SecretReaders {
-  /** Members that do not get the grove's value, because they have their own or a group's. Absent without any. */
+  /**
+   * Members that do not get the grove's value, because they have their own or a group's. Absent without any.
+   */
   readonly overridden?: number;
 }
 
@@ -53,7 +64,10 @@ export interface ParamPublished extends Published, SecretReaders {
 export interface Answered extends Pick<Published, 'trial' | 'first_values_seq' | 'left_out'> {
   /** The values of a request that this version asks members to try again. */
   readonly values?: readonly AskedValue[];
-  /** The values of later requests that published nothing, and so were answered with this version. `all`: the values are too many to list, or unknown. */
+  /**
+   * The values of later requests that published nothing, and so were answered with this version. `all`: the
+   * values are too many to list, or unknown.
+   */
   readonly repeated?: readonly AskedValue[] | 'all';
 }
 

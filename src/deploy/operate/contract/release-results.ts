@@ -6,7 +6,10 @@ import type { Answered, Published } from './publish-results.ts';
 
 export interface ListedVersion extends HistoryEntry, Pick<AskedBy, 'user'> {
   readonly changes: readonly ListedChange[];
-  /** Details that a wait needs. Only if the request asks for this version alone, and the node knows every answer that named it. */
+  /**
+   * Details that a wait needs. Only if the request asks for this version alone, and the node knows every
+   * answer that named it.
+   */
   readonly answered?: Answered;
 }
 
@@ -23,7 +26,9 @@ export interface RolledBack extends Published {
   /** The release that was in force at the place. */
   readonly replaced?: Release;
   readonly place: ValueSource;
-  /** The releases that the place had after `release`, newest first. `text` names the release and the reason. */
+  /**
+   * The releases that the place had after `release`, newest first. `text` names the release and the reason.
+   */
   readonly passed_over?: readonly {
     readonly release: Release;
     readonly reason: 'failed' | 'never-ran' | 'unpromoted' | 'taken-back';

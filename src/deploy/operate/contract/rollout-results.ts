@@ -6,7 +6,9 @@ import type { ReportedApps } from '../../../node/protocol/types.ts';
 import type { MemberState, Outcome } from '../../rules.ts';
 import type { MemberMachine } from './fleet-results.ts';
 
-/** One app's failure on all members where it has the same cause. `next` is the advice for the first member. */
+/**
+ * One app's failure on all members where it has the same cause. `next` is the advice for the first member.
+ */
 export interface SharedFailure extends NextSteps {
   readonly app: string;
   readonly code: string;
@@ -15,7 +17,10 @@ export interface SharedFailure extends NextSteps {
   readonly cause: string;
   /** The likely cause: the version to undo, unless there is `way_back`. */
   readonly cause_seq?: number;
-  /** The advice in place of an undo. Its `next` is null when no revert helps, or when the entry's own `next` gives that advice. */
+  /**
+   * The advice in place of an undo. Its `next` is null when no revert helps, or when the entry's own `next`
+   * gives that advice.
+   */
   readonly way_back?: NextSteps;
   /** For a failed release: `diagnose` is a command of the definition, whose output no report has. */
   readonly has_diagnose_command?: true;
@@ -52,15 +57,25 @@ export interface MemberStatus extends NextSteps {
   readonly problems: readonly string[];
   /** The state of its apps that follow a param; null without a report. */
   readonly apps: ReportedApps | null;
-  /** The member was heard when the newest version was published, and vanished before it confirmed that version. */
+  /**
+   * The member was heard when the newest version was published, and vanished before it confirmed that
+   * version.
+   */
   readonly lost: boolean;
   /** The version after which it was lost, also an earlier one; null if it was not. */
   readonly lost_after?: number | null;
-  /** The version that is the likely cause of its loss or its first trouble; null when no version is to blame. */
+  /**
+   * The version that is the likely cause of its loss or its first trouble; null when no version is to blame.
+   */
   readonly cause_seq?: number | null;
-  /** Where an undo of that version would bring back a failed value or an old secret: the revert in its place, if there is one. */
+  /**
+   * Where an undo of that version would bring back a failed value or an old secret: the revert in its place,
+   * if there is one.
+   */
   readonly way_back?: NextSteps;
-  /** Why apps of the member are not up to date, each with a sentence and the version that is its likely cause. */
+  /**
+   * Why apps of the member are not up to date, each with a sentence and the version that is its likely cause.
+   */
   readonly troubles?: readonly (AppTrouble & { readonly text: string; readonly cause_seq?: number })[];
   /** The release and the features of its program; null without a report. */
   readonly program?: string | null;
@@ -76,7 +91,10 @@ export interface MemberStatus extends NextSteps {
   /** With the newest version, an app of the member is on probation, or has undone a change. */
   readonly is_on_probation?: true;
   readonly has_undone?: true;
-  /** The member only waits for maintenance windows, the last of which opens then. With the offset of its local time. */
+  /**
+   * The member only waits for maintenance windows, the last of which opens then. With the offset of its local
+   * time.
+   */
   readonly window_opens_at?: string;
   /** Of the app that is furthest from having its files. */
   readonly fetch?: FetchProgress;
@@ -84,7 +102,10 @@ export interface MemberStatus extends NextSteps {
   readonly outcome?: Outcome;
   /** The rollout's `brief` tells of this member in `failures`, and has no sentence about it. */
   readonly is_in_failures?: true;
-  /** The member's last healing of a damaged database. `lost` names the first local apps and values of the site that are gone. */
+  /**
+   * The member's last healing of a damaged database. `lost` names the first local apps and values of the site
+   * that are gone.
+   */
   readonly healed?: {
     readonly at: string;
     readonly id: string;
@@ -104,12 +125,17 @@ export interface RolloutSentence extends NextSteps {
   readonly fingerprint: string | null;
 }
 
-/** The progress of the newest version: which members and apps have it, which are behind, since when and why. */
+/**
+ * The progress of the newest version: which members and apps have it, which are behind, since when and why.
+ */
 export interface Rollout {
   readonly is_member: boolean;
   /** A summary of the grove's state: at most a dozen sentences, the most important first. */
   readonly sentences: readonly RolloutSentence[];
-  /** For people, in place of `sentences` while apps fail: up to ten failures, and the sentences about everything else. */
+  /**
+   * For people, in place of `sentences` while apps fail: up to ten failures, and the sentences about
+   * everything else.
+   */
   readonly brief?: {
     readonly sentences: readonly RolloutSentence[];
     readonly failures: readonly SharedFailure[];
@@ -117,7 +143,10 @@ export interface Rollout {
   /** The newest version this node knows of; null outside a grove. */
   readonly seq: number | null;
   readonly published_at: string | null;
-  /** Every member that was heard at the publish runs the version. If any member has joined, at least one must run it. */
+  /**
+   * Every member that was heard at the publish runs the version. If any member has joined, at least one must
+   * run it.
+   */
   readonly is_through: boolean;
   /** False on a member that is not the leader: the leader knows more. */
   readonly is_complete: boolean;

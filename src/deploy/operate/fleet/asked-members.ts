@@ -34,8 +34,8 @@ const undoReportedWithinMs = 5_000;
 const lookEveryMs = 250;
 
 /**
- * For a param: only members that have undone its value, and had that value in `before` already. That may wait five seconds for
- * members that are just applying it.
+ * For a param: only members that have undone its value, and had that value in `before` already. That may wait
+ * five seconds for members that are just applying it.
  */
 export async function retriedMembers(
   parts: Sources,
@@ -87,7 +87,10 @@ const reportDelaySecondsMax = 10;
 const clocksMax = 16;
 
 // g[impl resume.clocks]
-/** A report that has waited on its way makes its author's clock seem slow. That errs on the side of keeping a hold. */
+/**
+ * A report that has waited on its way makes its author's clock seem slow. That errs on the side of keeping a
+ * hold.
+ */
 function clocksOf({ system }: Sources, members: readonly JudgedMember[]): Pick<RetryScope, 'clocks'> {
   const { known } = knownReports({ system });
   const differing = members.flatMap(({ fp }) => {

@@ -1,4 +1,7 @@
-/** The values that a request names. A request that publishes nothing is judged by these values, so that repeating a failed request does not succeed. */
+/**
+ * The values that a request names. A request that publishes nothing is judged by these values, so that
+ * repeating a failed request does not succeed.
+ */
 import { paramOfApp, placeOf } from '../../../node/protocol/index.ts';
 import type { AskedValue, Published } from '../contract/publish-results.ts';
 import type { RolledBack } from '../contract/release-results.ts';
@@ -19,7 +22,10 @@ export function askedValues(
   return method === '/grove/params/apply' ? appliedValues(params, answer) : undefined;
 }
 
-/** The values that a file sets or unsets, without those that the leader has left out. Their texts are dropped, because they may be secrets. */
+/**
+ * The values that a file sets or unsets, without those that the leader has left out. Their texts are dropped,
+ * because they may be secrets.
+ */
 export function appliedValues(
   { set, unset }: { readonly set?: readonly GivenValue[]; readonly unset?: readonly (string | GivenValue)[] },
   { left_out = [] }: Pick<Published, 'left_out'>,

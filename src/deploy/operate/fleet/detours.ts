@@ -1,6 +1,6 @@
 /**
- * Other routes to a member, for when the usual one is silent. A report names only one link of its author, so the leader has to guess: it
- * tries the likeliest hubs, and a hub without such a link drops the question.
+ * Other routes to a member, for when the usual one is silent. A report names only one link of its author, so
+ * the leader has to guess: it tries the likeliest hubs, and a hub without such a link drops the question.
  */
 import { canBeDialled } from '../../../node/operator/invite-builder.ts';
 import { detailsOf, isRoute, upstreamPrefixOf } from '../../../node/protocol/index.ts';
@@ -13,7 +13,10 @@ type Route = readonly JudgedMember[];
 const detoursMax = 24;
 
 // g[impl run.detour]
-/** Other routes to the member at the end of `usual`. Any hub on `usual` may have gone silent, so a detour may rejoin that route at any hop. */
+/**
+ * Other routes to the member at the end of `usual`. Any hub on `usual` may have gone silent, so a detour may
+ * rejoin that route at any hop.
+ */
 export function detoursTo(
   node: DeployCall['node'],
   usual: Route,

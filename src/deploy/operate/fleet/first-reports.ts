@@ -5,7 +5,10 @@ import type { DeployView } from '../../method.ts';
 import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import type { JudgedMember } from '../../rules.ts';
 
-/** A script can name a member before the report that follows its join has arrived. Returns the linked members that still have none. */
+/**
+ * A script can name a member before the report that follows its join has arrived. Returns the linked members
+ * that still have none.
+ */
 export async function awaitFirstReports(parts: DeployView): Promise<readonly JudgedMember[]> {
   await isTrueSoon(parts, () => linkedWithoutReport(parts).length === 0);
   return linkedWithoutReport(parts);

@@ -1,4 +1,7 @@
-/** Which followed params do not exist, which members follow a param, and which params no member follows, in an app or a watcher, by the members' reports. */
+/**
+ * Which followed params do not exist, which members follow a param, and which params no member follows, in an
+ * app or a watcher, by the members' reports.
+ */
 
 import {
   currentPayload,
@@ -78,7 +81,10 @@ export function followsAnything(known: RelayState['known']): boolean {
   return followersIn(known).hasApps;
 }
 
-/** Cached until a report arrives, so that a publish in a grove without apps and watchers walks over no members. */
+/**
+ * Cached until a report arrives, so that a publish in a grove without apps and watchers walks over no
+ * members.
+ */
 const followersIn = memoized((known: RelayState['known']) => ({
   hasApps: known.parts.some(anyFollows),
   hasWatchers: known.parts.some(anyWatches),
@@ -125,7 +131,10 @@ export function unfollowed(parts: DeployView, names: readonly string[]): readonl
     .map((name) => ({ name, nearest: nearestTo(name) ?? null }));
 }
 
-/** The apps that follow these params, as far as this node has their definitions: the signed apps of `payload`, and its own. */
+/**
+ * The apps that follow these params, as far as this node has their definitions: the signed apps of `payload`,
+ * and its own.
+ */
 export function takersOf(
   { store }: DeployView,
   payload: Payload | null,
@@ -147,7 +156,10 @@ export function takersOf(
   return [...signed.filter(({ follows }) => names.has(follows)), ...own];
 }
 
-/** Whether a missing param should be set as a secret. Of a member's local app, the leader knows only the param's name. */
+/**
+ * Whether a missing param should be set as a secret. Of a member's local app, the leader knows only the
+ * param's name.
+ */
 export function wantsSecret(parts: DeployView, name: string): boolean {
   const takers = takersOf(parts, currentPayload(parts), new Set([name]));
   return takers.length === 0 ? secretIn(name, 'unknown') !== null : takers.some(({ secret }) => secret);
@@ -203,7 +215,10 @@ function missingElsewhere(parts: DeployView): readonly Problem[] {
   });
 }
 
-/** Whether a member has a value of a param on any level. Members with the same levels share one look at the payload. */
+/**
+ * Whether a member has a value of a param on any level. Members with the same levels share one look at the
+ * payload.
+ */
 function valueLookup(payload: Payload): (fingerprint: string, name: string) => boolean {
   const known = new Map<string, ReadonlySet<string>>();
   let likenessOf: ReturnType<typeof likenessIn> | undefined;

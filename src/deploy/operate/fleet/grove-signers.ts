@@ -1,6 +1,7 @@
 /**
- * On the leader: compares the signing keys that each member reports with the newest list. A list that was published for one group
- * leaves the other members up to date, and with the retired key, so their status cannot show this.
+ * On the leader: compares the signing keys that each member reports with the newest list. A list that was
+ * published for one group leaves the other members up to date, and with the retired key, so their status
+ * cannot show this.
  */
 
 import {
@@ -84,7 +85,10 @@ export function signersProblems(parts: DeployView): readonly Problem[] {
   ];
 }
 
-/** A member goes on running an app whose signer has left its list, so nothing else shows that the next new machine will refuse the app. */
+/**
+ * A member goes on running an app whose signer has left its list, so nothing else shows that the next new
+ * machine will refuse the app.
+ */
 function removedSigners(
   payload: Payload,
   reporting: readonly Reporting[],
@@ -115,7 +119,10 @@ const signedValues = memoized((payload: Payload) =>
   }),
 );
 
-/** A member that does not report its keys counts unless the newest list is assigned to it, because then its status tells. */
+/**
+ * A member that does not report its keys counts unless the newest list is assigned to it, because then its
+ * status tells.
+ */
 function differingLists(
   payload: Payload,
   reporting: readonly Reporting[],

@@ -1,4 +1,7 @@
-/** The history as operators get it: with who asked for each version, with the releases of apps, and narrowed to one param. */
+/**
+ * The history as operators get it: with who asked for each version, with the releases of apps, and narrowed
+ * to one param.
+ */
 
 import * as z from 'zod';
 import { type HistoryEntry, historyEntriesMax, historyOf } from '../../../node/operator/index.ts';
@@ -75,8 +78,9 @@ function appOf(change: HistoryChange): string | null {
 }
 
 /**
- * Names the carried files that a change of an app's release changes. The definitions have only the hashes of their lists.
- * Adds nothing where the leader lacks a list, and for the role `read`, which learns the names of carried files nowhere else.
+ * Names the carried files that a change of an app's release changes. The definitions have only the hashes of
+ * their lists. Adds nothing where the leader lacks a list, and for the role `read`, which learns the names of
+ * carried files nowhere else.
  */
 export function withChangedFiles({ node, role }: DeployCaller, change: HistoryChange): ListedChange {
   if (change.change !== 'param-set' || role === 'read') return change;

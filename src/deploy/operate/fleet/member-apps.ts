@@ -1,4 +1,7 @@
-/** The apps of one member as the leader counts them: the list in its report, the verdict on the member, and the apps assigned to it. */
+/**
+ * The apps of one member as the leader counts them: the list in its report, the verdict on the member, and
+ * the apps assigned to it.
+ */
 
 import {
   type AppTrouble,
@@ -108,7 +111,9 @@ const unlisted = {
   awaited: { state: 'waiting', reason: 'the member has not reported this app yet' },
 } as const;
 
-/** A failure stays on the list when its member falls silent. Good news counts only while the member is heard. */
+/**
+ * A failure stays on the list when its member falls silent. Good news counts only while the member is heard.
+ */
 function stateOf({ state, health }: ListedApp, { verdict }: JudgedMember): FleetState {
   const word = fleetStateOf(state, health);
   const isAway = verdict.state === 'off' || verdict.state === 'silent';

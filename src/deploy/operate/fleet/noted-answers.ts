@@ -1,8 +1,9 @@
 /**
- * On the leader: what an answer has said beyond the changes of its version, so that a wait by number judges the same.
+ * On the leader: what an answer has said beyond the changes of its version, so that a wait by number judges
+ * the same.
  *
- * The hard case is a request that publishes nothing. It gets the number of somebody else's change, and a job that has repeated a refused
- * value must not succeed with that number.
+ * The hard case is a request that publishes nothing. It gets the number of somebody else's change, and a job
+ * that has repeated a refused value must not succeed with that number.
  */
 import { whenStoreFails } from '../../../../actors/index.ts';
 import { declareNote } from '../../../node/ports/index.ts';
@@ -16,7 +17,10 @@ const answeredNote = declareNote<readonly (readonly [seq: number, Answered])[]>(
 const versionsMax = 32;
 const valuesMax = 64;
 
-/** The field of a version in the history. Absent if another leader gave the answers, or their note may have made room for newer ones. */
+/**
+ * The field of a version in the history. Absent if another leader gave the answers, or their note may have
+ * made room for newer ones.
+ */
 export function answeredAt({ store, ownFingerprint }: DeployView, seq: number): { answered?: Answered } {
   const all = new Map(store.note(answeredNote));
   const isForgotten = all.size === versionsMax && seq < Math.min(...all.keys());

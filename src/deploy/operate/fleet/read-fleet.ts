@@ -1,4 +1,7 @@
-/** Counts the apps in the members' reports. A grove may have ten thousand apps, so the count yields to the event loop. */
+/**
+ * Counts the apps in the members' reports. A grove may have ten thousand apps, so the count yields to the
+ * event loop.
+ */
 
 import { currentPayload, knownReports, ledVersion } from '../../../node/operator/grove-view.ts';
 import { type Turns, turnsOn } from '../../../node/operator/turns.ts';
@@ -114,7 +117,10 @@ function ownFetches(parts: DeployView) {
   }));
 }
 
-/** The instances of these apps on all members, by app name. Even a single member's line needs them, to list differing values first. */
+/**
+ * The instances of these apps on all members, by app name. Even a single member's line needs them, to list
+ * differing values first.
+ */
 async function instancesOf(apps: readonly CountedApp[], members: readonly JudgedMember[], turns: Turns) {
   const byName = new Map(apps.map(({ app }): [string, RunningApp[]] => [app, []]));
   for (const { fp: fingerprint, evidence } of apps.length === 0 ? [] : members) {
@@ -223,7 +229,10 @@ async function countApp(
   };
 }
 
-/** Returns a function that describes a member's app. Only the leader finds causes of failures; they are cached per member. */
+/**
+ * Returns a function that describes a member's app. Only the leader finds causes of failures; they are cached
+ * per member.
+ */
 function appShower(
   parts: DeployView,
   { wanted, members }: GroveVerdicts,
@@ -314,7 +323,9 @@ function worstFirst(apps: readonly CountedApp[]): readonly CountedApp[] {
   return fleetStates.flatMap((state) => apps.filter((app) => app.state === state));
 }
 
-/** By the worst state of any member, and then by name, so that a row keeps its place while its counts change. */
+/**
+ * By the worst state of any member, and then by name, so that a row keeps its place while its counts change.
+ */
 function worseApp(left: FleetApp, right: FleetApp): number {
   const rank = ({ states }: FleetApp) => fleetStates.findIndex((state) => state in states);
   return rank(left) - rank(right) || naturalOrder(left.app, right.app);

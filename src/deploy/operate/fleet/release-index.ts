@@ -1,8 +1,10 @@
 /**
- * Names the releases of apps. A release is a signed definition, and its name is the version that first published it.
+ * Names the releases of apps. A release is a signed definition, and its name is the version that first
+ * published it.
  *
- * The leader's release log has most names. A stored version is read only if it may have brought a release that the log does not name for it.
- * The page asks every few seconds, so such a version is read once, and the names are put together once for each version in force.
+ * The leader's release log has most names. A stored version is read only if it may have brought a release
+ * that the log does not name for it. The page asks every few seconds, so such a version is read once, and the
+ * names are put together once for each version in force.
  */
 import { allHeads } from '../../../../actors/index.ts';
 import { cacheKeyOf, StoreCache } from '../../../node/operator/history-cache.ts';
@@ -35,7 +37,10 @@ interface StoredDefinition {
 
 interface IndexedRelease extends Omit<StoredDefinition, 'valueDigest'> {
   readonly sinceSeq: number;
-  /** The oldest stored version with the definition. Absent when only the log knows the release. A tried release has `valueDigest`. */
+  /**
+   * The oldest stored version with the definition. Absent when only the log knows the release. A tried
+   * release has `valueDigest`.
+   */
   stored?: { readonly seq: number; readonly valueDigest?: string } | undefined;
 }
 
@@ -99,7 +104,10 @@ export async function releaseIndex({ store, system, clock }: DeployView): Promis
   return index;
 }
 
-/** `read` has the values that were hashed already, because most versions repeat the definitions of the version before. */
+/**
+ * `read` has the values that were hashed already, because most versions repeat the definitions of the version
+ * before.
+ */
 function summarize(
   store: DeployStore,
   head: VersionHead,

@@ -1,4 +1,7 @@
-/** The sentences that `status` and the page begin with: of the whole grove on the leader, and of itself on a member. */
+/**
+ * The sentences that `status` and the page begin with: of the whole grove on the leader, and of itself on a
+ * member.
+ */
 import type { Membership } from '../../../../machines/events.ts';
 import {
   connectedPeers,

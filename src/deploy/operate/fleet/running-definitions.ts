@@ -1,4 +1,7 @@
-/** Finds the signed definition that an app runs, and names it. A report has only the start of a digest, and none for the assigned definition. */
+/**
+ * Finds the signed definition that an app runs, and names it. A report has only the start of a digest, and
+ * none for the assigned definition.
+ */
 
 import type { Turns } from '../../../node/operator/turns.ts';
 import { definitionIn, groupedBy, paramOfApp, shortDigest, valueAt } from '../../../node/protocol/index.ts';

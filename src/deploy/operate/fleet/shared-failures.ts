@@ -1,4 +1,7 @@
-/** Failures as the page and a terminal show them: one entry for all members with one cause, with one next step. */
+/**
+ * Failures as the page and a terminal show them: one entry for all members with one cause, with one next
+ * step.
+ */
 
 import {
   type AppTrouble,
@@ -126,7 +129,9 @@ export function failuresOfMember(
     });
 }
 
-/** A cause that somebody has to find on the machine begins with `diagnose`, where the app has that command. */
+/**
+ * A cause that somebody has to find on the machine begins with `diagnose`, where the app has that command.
+ */
 function nextStep(trouble: AppTrouble, member: Described, payload: Payload): Wording | null {
   const { fingerprint, label, troubles = [], reportedApp = null, isHere } = member;
   if (isHere) return troubleReason(trouble, { on: 'here' }).next;

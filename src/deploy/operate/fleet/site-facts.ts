@@ -1,4 +1,7 @@
-/** A member's machine and its repaired edits, dated by this node's clock. Those of this node itself are read now. */
+/**
+ * A member's machine and its repaired edits, dated by this node's clock. Those of this node itself are read
+ * now.
+ */
 
 import { knownReports } from '../../../node/operator/grove-view.ts';
 import {
@@ -55,8 +58,8 @@ function siteOf({ system, clock, ownFingerprint }: Sources, { fp, verdict }: Jud
   if (heard === undefined) return null;
   const { report } = heard;
   const [saidMs, heardMs] = [Date.parse(report.at), heard.heardMs + system.reporter.wallOffsetMs];
-  // A report may have waited for days while the leader was off, so its own date counts unless that is impossible.
-  // It cannot be older than the version that it names, nor than the pulse of a member that runs.
+  // A report may have waited for days while the leader was off, so its own date counts unless that is
+  // impossible. It cannot be older than the version that it names, nor than the pulse of a member that runs.
   const earliestMs = Math.max(
     report.seq === system.membership?.version.seq ? Date.parse(system.membership.createdAt) : 0,
     verdict.state === 'off' || verdict.state === 'silent' ? 0 : heardMs - relayTimes.pulse,

@@ -1,4 +1,6 @@
-/** The sources that this node should hold for others and lacks, and those of which only the leader has a copy. */
+/**
+ * The sources that this node should hold for others and lacks, and those of which only the leader has a copy.
+ */
 
 import { type Advice, currentPayload, knownReports, type Problem } from '../../../node/operator/index.ts';
 import { appOfParam, appValues, problemOf, unheldSources } from '../../../node/protocol/index.ts';
@@ -9,7 +11,10 @@ import type { DeployView } from '../../method.ts';
 const problemsMax = 10;
 
 // g[impl fetch.copies]
-/** A hub or a standby fetches after each publish, so it has a problem only when its fetch is stuck. Its own apps report theirs. */
+/**
+ * A hub or a standby fetches after each publish, so it has a problem only when its fetch is stuck. Its own
+ * apps report theirs.
+ */
 export function lackingSources(parts: DeployView): readonly Problem[] {
   const { sources, membership } = parts.system;
   const wanted = sources.wanted();

@@ -1,8 +1,9 @@
 /**
  * What each stored version did to single members.
  *
- * One answer asks this for thousands of members, and their payload is slow to read. So the stored scope of a version rules out
- * what it can, and only then is the payload compared with the one before. A comparison is small, and is kept for later answers.
+ * One answer asks this for thousands of members, and their payload is slow to read. So the stored scope of a
+ * version rules out what it can, and only then is the payload compared with the one before. A comparison is
+ * small, and is kept for later answers.
  */
 
 import { previousSeqs, storedPayload } from '../../../../actors/payloads/stored-history.ts';
@@ -48,7 +49,9 @@ const keptComparisons = memoized((_store: DeployStore) => new Map<string, Compar
 const keptMax = 2 * suspectsMax;
 
 // g[impl store.scopes]
-/** A reader for one answer: it asks the store about each number only once, however many members are judged. */
+/**
+ * A reader for one answer: it asks the store about each number only once, however many members are judged.
+ */
 export function effectReader(store: DeployStore): EffectOf {
   const effects = new Map<number, VersionEffect | null>();
   const kept = keptComparisons(store);

@@ -20,7 +20,10 @@ import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import { type ChangeProgress, type GroveNow, judgeChange, judgeRetry } from '../../rules.ts';
 import type { progressParams } from '../contract/params.ts';
 
-/** A wait asks for the same few versions up to four times a second, and reading one of a large grove takes ten milliseconds. */
+/**
+ * A wait asks for the same few versions up to four times a second, and reading one of a large grove takes ten
+ * milliseconds.
+ */
 const cachedVersionsMax = 6;
 
 type Stored = { readonly hash: string; readonly payload: Payload };
@@ -66,7 +69,8 @@ export async function progressOf(
     retry === undefined ? judgeChange({ before, after, ...repeated }, now) : judgeRetry(retry, now, meant);
   // The release log is made from reports, so a killed leader must still know what it has told the operator.
   if (progress.state !== 'waiting' && usesApps(payload)) system.saveReports();
-  // A node that stops closes its links itself, and its members then look as if they had been off before the publish.
+  // A node that stops closes its links itself, and its members then look as if they had been off before the
+  // publish.
   const life = system.supervisor.getSnapshot();
   const isStopping = life.matches('stopping') || life.status === 'done';
   return { ok: true, value: isStopping ? { ...progress, state: 'waiting' } : progress };
@@ -88,7 +92,9 @@ async function lastChangeOf(
 
 /** Gives the newest stored version up to a number. */
 export const versionReader = memoized((store: GroveStore) => {
-  /** By signature, the least recently used first. Weak, so that a leader keeps no old payloads after a wait. */
+  /**
+   * By signature, the least recently used first. Weak, so that a leader keeps no old payloads after a wait.
+   */
   const cache = new Map<string, WeakRef<Stored>>();
   const read = (seq: number): Stored | null => {
     const stored = store.payloadAt(seq);

@@ -2,7 +2,10 @@
 
 import { type Refusal, type Result, refuse } from '../../../node/protocol/index.ts';
 
-/** The one level on which the app is set. An empty value only exempts its members. `whereSet` words none or several levels. */
+/**
+ * The one level on which the app is set. An empty value only exempts its members. `whereSet` words none or
+ * several levels.
+ */
 export function defaultPlace<AppValue extends { readonly on?: string | undefined; readonly value: string }>(
   values: readonly AppValue[],
   whereSet: (places: readonly AppValue[]) => string,

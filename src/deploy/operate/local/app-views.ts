@@ -179,8 +179,9 @@ function operationViews(rows: readonly OperationRow[]): readonly OperationView[]
 }
 
 /**
- * Scripts search `output` for the text of checks, so it has everything in the order in which it was printed: the health check that caused
- * an undo, the checks that passed, and the stored output, which has that of a failed check.
+ * Scripts search `output` for the text of checks, so it has everything in the order in which it was printed:
+ * the health check that caused an undo, the checks that passed, and the stored output, which has that of a
+ * failed check.
  */
 function outputOf(
   { reason, checks = [], output }: OperationRow,
@@ -241,7 +242,10 @@ function mappedAppOf(
 }
 
 // g[impl mapping.states]
-/** The state of a mapping, derived from its waiting change, its last refusal and the values that the app received. */
+/**
+ * The state of a mapping, derived from its waiting change, its last refusal and the values that the app
+ * received.
+ */
 function stateOfMapping(
   { app, appParam, groveParam, appliedSeq, pendingSeq, misfit }: MappingRow,
   mappedApp: MappedApp | null,

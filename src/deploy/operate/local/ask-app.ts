@@ -8,8 +8,8 @@ import type { AppAsk } from '../../apps/rules/app-types.ts';
 import type { DeployView } from '../../method.ts';
 
 /**
- * How long a change of an app waits for what runs for that app. A script that creates an app and then sets its token meets the
- * app while its file is written.
+ * How long a change of an app waits for what runs for that app. A script that creates an app and then sets
+ * its token meets the app while its file is written.
  */
 const timeoutsMs: { readonly [What in AppAsk['what']]?: number } = {
   apply: 15_000,
@@ -43,8 +43,8 @@ export async function askApp(
     if (!outcome.ok) return outcome;
     recordAudit({ node, actor }, `app.${ask.what}`, summaryOfAsk(app, ask));
     // g[impl healing.before-answer]
-    // Skip the recovery file for the node's own requests: it applies a directory of definitions at each start, which would cost a
-    // write per file.
+    // Skip the recovery file for the node's own requests: it applies a directory of definitions at each
+    // start, which would cost a write per file.
     if (actor.kind !== 'node') await node.store.care.saveRecoveryFile();
     return outcome;
   } catch (error) {

@@ -1,6 +1,7 @@
 /**
- * Decides when the definitions of `apps_dir` are applied: when the apps begin to run, and again where an earlier try was refused.
- * The directory's record outlives this actor, so `reload` calls it directly, and gets its answer also while the actor is replaced.
+ * Decides when the definitions of `apps_dir` are applied: when the apps begin to run, and again where an
+ * earlier try was refused. The directory's record outlives this actor, so `reload` calls it directly, and
+ * gets its answer also while the actor is replaced.
  */
 import { callbackActor } from '../../../../actors/index.ts';
 import type { Clock, NodeLog } from '../../../node/ports/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Applies the definitions in `apps_dir` when the node starts or reads its configuration again. A mistake in one
- * definition does not affect other apps.
+ * Applies the definitions in `apps_dir` when the node starts or reads its configuration again. A mistake in
+ * one definition does not affect other apps.
  */
 
 import { readdirSync } from 'node:fs';
@@ -18,7 +18,10 @@ import { type InstalledApps, isSetAside } from '../../helper/index.ts';
 import type { DeployView } from '../../method.ts';
 import { askApp } from './ask-app.ts';
 
-/** A helper that could not start comes back by itself, and a full disk gets room. Their definitions are then tried again. */
+/**
+ * A helper that could not start comes back by itself, and a full disk gets room. Their definitions are then
+ * tried again.
+ */
 export const definitionsRetryMs = 30_000;
 const problemsMax = 10;
 const problemCharactersMax = 1_024;
@@ -32,17 +35,24 @@ export interface DefinitionsOutcome {
 
 type AppFile = Pick<InstalledApps['apps'][number], 'path' | 'definition'>;
 
-/** Applying pauses after this time: a thousand files take seconds, in which the node has to answer its peers. */
+/**
+ * Applying pauses after this time: a thousand files take seconds, in which the node has to answer its peers.
+ */
 const turnMsMax = 50;
 
-/** The system apps that root has installed, or why the helper could not tell. Null: the node has no helper. */
+/**
+ * The system apps that root has installed, or why the helper could not tell. Null: the node has no helper.
+ */
 type Installed = () => Promise<InstalledApps | string> | null;
 
 /** Called with the refused files after each reading, and with null before the first. */
 type Report = (files: readonly RefusedFile[] | null) => void;
 
 export class DefinitionsDirectory {
-  /** Plans a `retry`. In a node, the actor of `definitions-actor.ts` replaces this function with its own timer. */
+  /**
+   * Plans a `retry`. In a node, the actor of `definitions-actor.ts` replaces this function with its own
+   * timer.
+   */
   retryLater = (node: DeployView): void => {
     clearTimeout(this.#askAgain);
     if (!this.#isOver) this.#askAgain = setTimeout(() => this.retry(node), definitionsRetryMs);
@@ -85,15 +95,18 @@ export class DefinitionsDirectory {
   }
 
   /**
-   * Applies the files in the order that `after` gives, and otherwise by name. A file with a mistake leaves its app as it is. `directory` is null
-   * when the node has no `apps_dir`. Calls run one after the other.
+   * Applies the files in the order that `after` gives, and otherwise by name. A file with a mistake leaves
+   * its app as it is. `directory` is null when the node has no `apps_dir`. Calls run one after the other.
    */
   apply(directory: string | null, node: DeployView): Promise<DefinitionsOutcome> {
     this.#directory = directory;
     return this.#inTurn(() => this.#applyAll(directory, node));
   }
 
-  /** For the leader's retry. Files that were applied are not read again, because an edit of theirs waits for a `reload` on site. */
+  /**
+   * For the leader's retry. Files that were applied are not read again, because an edit of theirs waits for a
+   * `reload` on site.
+   */
   retry(node: DeployView): Promise<unknown> {
     return this.#inTurn(async () =>
       this.#problems.length === 0 ? null : this.#applyAll(this.#directory, node, this.#accepted),
@@ -223,8 +236,9 @@ const wordsMax = 500;
 
 // g[impl report.refused-file]
 /**
- * Describes a refused definition file for the node's report. The file may not even be YAML, so it is searched as plain text.
- * `unquoted`: `why` without any text of the file, which the leader gets only with `tell_leader`.
+ * Describes a refused definition file for the node's report. The file may not even be YAML, so it is searched
+ * as plain text. `unquoted`: `why` without any text of the file, which the leader gets only with
+ * `tell_leader`.
  */
 export function refusedFile(path: string, why: string, unquoted = why): RefusedFile {
   // A file that cannot be read has said so in its refusal already.
@@ -240,7 +254,10 @@ export function refusedFile(path: string, why: string, unquoted = why): RefusedF
   };
 }
 
-/** Empty without the field. A field at the start of a line wins, because an indented one may be a line of a template. */
+/**
+ * Empty without the field. A field at the start of a line wins, because an indented one may be a line of a
+ * template.
+ */
 function fieldOf(text: string, field: string): string {
   const after = (start: string) => new RegExp(`${start}"?${field}"? ?: *["']?([\\w-]+)`, 'm').exec(text)?.[1];
   return after('^') ?? after('(?:^[ \\t]+|[{,] ?)') ?? '';

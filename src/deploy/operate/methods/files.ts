@@ -71,7 +71,10 @@ export const filesMethods = {
       };
     },
   }),
-  /** Begins or resumes the upload of a source: verifies a page of its objects, and lists those that the leader lacks. */
+  /**
+   * Begins or resumes the upload of a source: verifies a page of its objects, and lists those that the leader
+   * lacks.
+   */
   '/grove/sources/begin': method({
     role: 'publish',
     storesNothing: true,
@@ -96,7 +99,10 @@ export const filesMethods = {
       return { ok: false, reason: { ...begun.reason, details: { ...begun.reason.details, is_named } } };
     },
   }),
-  /** Takes pieces of lacking objects, those of one object in order. With `parts`, the piece belongs to a batch that begins with its object. */
+  /**
+   * Takes pieces of lacking objects, those of one object in order. With `parts`, the piece belongs to a batch
+   * that begins with its object.
+   */
   '/grove/sources/put': method({
     role: 'publish',
     storesNothing: true,

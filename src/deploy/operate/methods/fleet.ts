@@ -53,7 +53,10 @@ export const fleetMethods = {
       };
     },
   }),
-  /** On the leader: the apps of all members, counted by state and running value. Each app has one page of its members. */
+  /**
+   * On the leader: the apps of all members, counted by state and running value. Each app has one page of its
+   * members.
+   */
   '/grove/apps': method({
     role: 'read',
     paged: 'apps',

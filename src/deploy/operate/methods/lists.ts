@@ -52,7 +52,10 @@ export const listMethods = {
     run: (call) => call.node.peers(),
     describePage: ({ node }, rows) => withProgress(node, rows, { showsMachine: false }),
   }),
-  /** The values of this node, or with `on` those of a member or a group. With `name`, only the value of that param. */
+  /**
+   * The values of this node, or with `on` those of a member or a group. With `name`, only the value of that
+   * param.
+   */
   '/grove/params': method({
     role: 'read',
     paged: true,

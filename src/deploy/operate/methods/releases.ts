@@ -55,14 +55,20 @@ export const releasesMethods = {
     result: result<Reverted>(),
     run: notingAnswer('/grove/revert', revertSettings),
   }),
-  /** Takes back what one version changed: the newest, `seq`, or the one that fails on a member. Changing groups needs `admin`. */
+  /**
+   * Takes back what one version changed: the newest, `seq`, or the one that fails on a member. Changing
+   * groups needs `admin`.
+   */
   '/grove/undo': method({
     role: 'publish',
     params: undoParams,
     result: result<Undone>(),
     run: notingAnswer('/grove/undo', undoVersion),
   }),
-  /** Publishes an earlier release of an app. Default: the last good one, at the one place where the app is set. */
+  /**
+   * Publishes an earlier release of an app. Default: the last good one, at the one place where the app is
+   * set.
+   */
   '/grove/rollback': method({
     role: 'publish',
     params: rollbackParams,

@@ -13,7 +13,10 @@ import { rolloutOf } from '../fleet/rollout.ts';
 import { readProgress } from '../fleet/version-progress.ts';
 
 export const rolloutsMethods = {
-  /** Which members have the newest version, and why the others do not. Failures with one of `failed_params` come first. */
+  /**
+   * Which members have the newest version, and why the others do not. Failures with one of `failed_params`
+   * come first.
+   */
   '/grove/rollout': method({
     role: 'read',
     paged: 'members',
@@ -29,7 +32,10 @@ export const rolloutsMethods = {
       return { ok: true, value: rollout };
     },
   }),
-  /** On the leader: whether the members that a version concerns have confirmed it. With `values`: the last change of those. */
+  /**
+   * On the leader: whether the members that a version concerns have confirmed it. With `values`: the last
+   * change of those.
+   */
   '/grove/rollout/change': method({
     role: 'read',
     params: progressParams,

@@ -1,9 +1,10 @@
 /**
- * The changes of groups that a key below `admin` may make. Such a key can set any value on any member, so a group gives the key only
- * one new power: to hand the group's secrets to a member of its choice.
+ * The changes of groups that a key below `admin` may make. Such a key can set any value on any member, so a
+ * group gives the key only one new power: to hand the group's secrets to a member of its choice.
  *
- * What must always hold: such a key gives no member a stored secret of a group, and no `accept` lifts this rule. Secrets in the history
- * count too. Otherwise the key could unset a secret and add its member, and the next `undo` would give the secret to that member.
+ * What must always hold: such a key gives no member a stored secret of a group, and no `accept` lifts this
+ * rule. Secrets in the history count too. Otherwise the key could unset a secret and add its member, and the
+ * next `undo` would give the secret to that member.
  */
 
 import { type HistoryEntry, historyOf, refuseBelow, wantedVersion } from '../../../node/operator/index.ts';
@@ -62,7 +63,9 @@ function groupsWithNewReaders(current: Payload, edits: readonly GroupEdit[]): Re
   return new Set(grown.map(({ name }) => name));
 }
 
-/** Searches the whole history, with the daily and the set-aside versions, for a secret of one of these groups. */
+/**
+ * Searches the whole history, with the daily and the set-aside versions, for a secret of one of these groups.
+ */
 async function findStoredSecret(
   node: DeployCaller['node'],
   groups: ReadonlySet<string>,

@@ -1,12 +1,14 @@
 /**
  * Keeps a file from being refused as a whole, because nobody can try a part of it.
  *
- * A job applies the same file at every commit. If one group is off and the file changes its value, a refusal would block every later
- * commit for all other members. Publishing that value untried would risk the whole group. So the value is left out and named, and the rest
- * is tried. The grove then still differs from the file, and a later run tries the value when a member of the group is back.
+ * A job applies the same file at every commit. If one group is off and the file changes its value, a refusal
+ * would block every later commit for all other members. Publishing that value untried would risk the whole
+ * group. So the value is left out and named, and the rest is tried. The grove then still differs from the
+ * file, and a later run tries the value when a member of the group is back.
  *
- * Until then the group has to keep what it runs. One that has no value yet would inherit the grove's new value, which the file never gave
- * it. So it gets a hold: the grove's present value as its own, which changes nothing for its members and needs no evidence.
+ * Until then the group has to keep what it runs. One that has no value yet would inherit the grove's new
+ * value, which the file never gave it. So it gets a hold: the grove's present value as its own, which changes
+ * nothing for its members and needs no evidence.
  */
 
 import {
@@ -79,7 +81,10 @@ function holdFor({ current, after }: Previewed, place: Place): (Param & Place) |
   return inherit ? { ...present, ...place } : null;
 }
 
-/** The left-out places that have a hold in the running trial. The file's value for such a place does not contradict the trial. */
+/**
+ * The left-out places that have a hold in the running trial. The file's value for such a place does not
+ * contradict the trial.
+ */
 export function placesOnHold(
   call: DeployCaller,
   previewed: Previewed,
@@ -102,7 +107,10 @@ export function placesOnHold(
   );
 }
 
-/** The changed values of groups and of the grove that only members who are frozen or cannot be reached have an app for. */
+/**
+ * The changed values of groups and of the grove that only members who are frozen or cannot be reached have an
+ * app for.
+ */
 function untriedPlaces(
   { node }: DeployCaller,
   { current, after }: Previewed,
@@ -119,7 +127,8 @@ function untriedPlaces(
   if (frozen.length > 0) return { places: frozen, frozenNotes: frozenNotes(wave) };
   const unreachable = wave.untested.filter(isShared).map(withCause);
   if (unreachable.length === 0) return { places: [] };
-  // A leader that hears nobody has a fault of its own, and an operator who names a member means to wait for it.
+  // A leader that hears nobody has a fault of its own, and an operator who names a member means to wait for
+  // it.
   const hearsAny = rolloutOf(node).members.some(
     ({ is_leader, state }) => !is_leader && heardStates.includes(state),
   );

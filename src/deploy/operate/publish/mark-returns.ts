@@ -1,8 +1,9 @@
 /**
  * Marks the apps that a rollback, an undo or a revert takes back to an earlier release.
  *
- * A mark must list only later releases: the undo of a rollback goes forwards, and its `migrate` has to succeed. Releases are ordered by
- * their arrival at the returning members, because a release may have waited on staging while those members got a hotfix.
+ * A mark must list only later releases: the undo of a rollback goes forwards, and its `migrate` has to
+ * succeed. Releases are ordered by their arrival at the returning members, because a release may have waited
+ * on staging while those members got a hotfix.
  */
 
 import { previousSeqs } from '../../../../actors/payloads/stored-history.ts';

@@ -1,7 +1,7 @@
 /**
- * The leader signs a version only when the sources that it introduces are on its disk: no member could fetch them otherwise.
- * Sources that the version in force names already are not looked at. So a leader that has lost its files still aborts, promotes, and
- * publishes everything else.
+ * The leader signs a version only when the sources that it introduces are on its disk: no member could fetch
+ * them otherwise. Sources that the version in force names already are not looked at. So a leader that has
+ * lost its files still aborts, promotes, and publishes everything else.
  */
 
 import { wantedVersion } from '../../../node/operator/grove-view.ts';

@@ -1,4 +1,7 @@
-/** What a change does that its operator may not expect: values that change with a group, new names that no app follows, and empty values. */
+/**
+ * What a change does that its operator may not expect: values that change with a group, new names that no app
+ * follows, and empty values.
+ */
 
 import {
   changedNames,

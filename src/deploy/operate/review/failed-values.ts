@@ -1,8 +1,9 @@
 /**
- * The guard `failed-value`: what has failed before reaches members again only through a trial that really tries it.
+ * The guard `failed-value`: what has failed before reaches members again only through a trial that really
+ * tries it.
  *
- * A value that reaches nobody passes its trial without evidence, and stays suspect. So the guard also meets the
- * later change that brings a member to that value, such as the first `group add`.
+ * A value that reaches nobody passes its trial without evidence, and stays suspect. So the guard also meets
+ * the later change that brings a member to that value, such as the first `group add`.
  */
 
 import {
@@ -85,7 +86,10 @@ function failingBesideTrial(review: Review, names: ReadonlySet<string>) {
   return failing(review, added, retried);
 }
 
-/** The entries of the trials for these params, by whether a member of their trial gets them, or only others do. */
+/**
+ * The entries of the trials for these params, by whether a member of their trial gets them, or only others
+ * do.
+ */
 function entriesOfTrials(payload: Payload, names: ReadonlySet<string>) {
   const tried: Entry[] = [];
   const untried: Entry[] = [];

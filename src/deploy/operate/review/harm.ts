@@ -1,4 +1,7 @@
-/** The guards against harm that the leader can see in the preview of a change: an app that cannot run, a password in plain text. */
+/**
+ * The guards against harm that the leader can see in the preview of a change: an app that cannot run, a
+ * password in plain text.
+ */
 
 import { refusePlainSecret } from '../../../node/operator/index.ts';
 import {
@@ -129,7 +132,10 @@ export function lostValues(review: Review): Objections {
   );
 }
 
-/** The params that are emptied or unset, and those of groups that members join or leave. Without `fingerprints`, any member may lose. */
+/**
+ * The params that are emptied or unset, and those of groups that members join or leave. Without
+ * `fingerprints`, any member may lose.
+ */
 function possibleLosses({ before, next: after, changes }: Review) {
   const losses: { name: string; fingerprints?: ReadonlySet<string> | undefined }[] = [];
   const moved = new Map<string, Set<string>>();
@@ -169,13 +175,17 @@ function refuseUntrusted(review: Review): Objections {
   }
   return [...getting].map(([value, { name, members }]) => {
     const read = readSignedApp(value);
-    // A machine that trusts no signing key is still being set up, and will accept its apps once it trusts a key.
+    // A machine that trusts no signing key is still being set up, and will accept its apps once it trusts a
+    // key.
     const isSetUp = waysBack.includes(way) || members.some(({ state }) => state !== 'none');
     return read.ok && isSetUp ? refuseSigner(name, read.value.signer, { ...known.value, members }) : null;
   });
 }
 
-/** A file that moves a member out of the group that gives it an app. An app that the file unsets or prunes is meant to end. */
+/**
+ * A file that moves a member out of the group that gives it an app. An app that the file unsets or prunes is
+ * meant to end.
+ */
 export function endedApps(review: Review): Objections {
   const { before, next: after } = review;
   if (!mayMoveApps(review)) return [];

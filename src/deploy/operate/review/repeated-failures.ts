@@ -1,4 +1,7 @@
-/** A failed release stays published, so the members that have undone it run it again when one of its values changes. */
+/**
+ * A failed release stays published, so the members that have undone it run it again when one of its values
+ * changes.
+ */
 
 import { knownReports } from '../../../node/operator/grove-view.ts';
 import {

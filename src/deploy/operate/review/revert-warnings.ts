@@ -142,7 +142,10 @@ export async function keptData(review: Review): Promise<readonly Verdict[]> {
   });
 }
 
-/** The changes from one definition to another that members go through. A new machine counts only if it replaces a member, whose disk it may have. */
+/**
+ * The changes from one definition to another that members go through. A new machine counts only if it
+ * replaces a member, whose disk it may have.
+ */
 function definitionSteps(before: Payload, after: Payload) {
   const formers = new Map(
     before.members.flatMap(({ fp, label }) => [

@@ -1,6 +1,7 @@
 /**
- * The last release of a member that gets an app again. An app that ends leaves its data, which the next release may delete, and
- * the version in force no longer says what that data is. So the history is searched, for only those versions that can have ended the app.
+ * The last release of a member that gets an app again. An app that ends leaves its data, which the next
+ * release may delete, and the version in force no longer says what that data is. So the history is searched,
+ * for only those versions that can have ended the app.
  */
 import { allHeads, storedPayload } from '../../../../actors/payloads/stored-history.ts';
 import { turnsOn } from '../../../node/operator/turns.ts';
@@ -32,7 +33,8 @@ export async function stepsAfterGap({ store, clock }: DeployNode, before: Payloa
   const found = ({ name, value: next }: (typeof open)[number], left: string) => {
     if (!steps.some((one) => one.left === left && one.next === next)) steps.push({ name, left, next });
   };
-  // Where the history has lost versions, the release log still has the last release of a place whose app was unset.
+  // Where the history has lost versions, the release log still has the last release of a place whose app was
+  // unset.
   const isInLog = (one: (typeof open)[number]) => {
     const { entries, inForce } = scopeReleasesAt(one.log, one.app, before, one.fp);
     const last = inForce ? undefined : entries.findLast(({ standing }) => standing !== 'unpromoted');

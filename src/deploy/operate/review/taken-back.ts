@@ -1,6 +1,7 @@
 /**
- * A params file is the desired state, but it knows nothing of what people have done since its commit. These guards keep the job of the
- * next commit from publishing again what a person took back, and from ending an app that a person deployed.
+ * A params file is the desired state, but it knows nothing of what people have done since its commit. These
+ * guards keep the job of the next commit from publishing again what a person took back, and from ending an
+ * app that a person deployed.
  */
 
 import { fileRecordAt } from '../../../../actors/index.ts';
@@ -91,7 +92,8 @@ function comparing({ node, before, after, edit, secretValues }: Review): (one: T
   return (one) => {
     const [seq, present] = [versionOfSecret(one.was), headingValue(before, one)];
     if (seq === undefined) {
-      // Repeating a removal that was taken back is harmless if the members then inherit the same value from a wider level.
+      // Repeating a removal that was taken back is harmless if the members then inherit the same value from a
+      // wider level.
       const isIdle = one.was === '-' && present && isSameValue(present, inheritedValue(after, one));
       return stateAt(after, one) === one.was && !isIdle ? 'same' : 'other';
     }
@@ -118,7 +120,10 @@ function placeIn(earlier: Payload, current: Payload, { name, on }: Place): Place
   return placeOf({ name, on: earlier.members.find((member) => member.label === label)?.fp ?? on });
 }
 
-/** The readers of a grove-level secret, without the leader and standbys. Undefined if it is meant for all members, and for any other value. */
+/**
+ * The readers of a grove-level secret, without the leader and standbys. Undefined if it is meant for all
+ * members, and for any other value.
+ */
 function readersOf(payload: Payload, value: Value | undefined): string | undefined {
   if (value === undefined || !isSealed(value) || value.on !== undefined) return undefined;
   const readers = value.readers ?? value.for?.map(({ fp }) => fp);
@@ -141,7 +146,10 @@ function describe(current: Payload, entries: readonly TakenBack[]): string {
 }
 
 // g[impl taken-back.deployed]
-/** An app that has left the file is meant to end. Of one that no file has named, the file's author may not know. */
+/**
+ * An app that has left the file is meant to end. Of one that no file has named, the file's author may not
+ * know.
+ */
 export function prunedDeploys({ node, before, after, edit }: Review): Objections {
   const unnamed = fileRecordAt(node.store, before).deployed.filter((name) => !edit.file?.apps.includes(name));
   if (unnamed.length === 0) return [];
@@ -193,7 +201,8 @@ async function titleIfTakenBack(node: DeployNode, current: Payload, held: Value,
   const app = appOfParam(held.name) ?? held.name;
   const { entries } = scopeReleasesAt((await recordedReleases(node, app)).releaseLog, app, current, held.on);
   const { standing } = entries.find((entry) => entry.digest === digest) ?? {};
-  // Check `standing` too: a rollback's mark also lists later releases that this place never ran, such as a release on staging.
+  // Check `standing` too: a rollback's mark also lists later releases that this place never ran, such as a
+  // release on staging.
   const isLeft =
     standing !== undefined &&
     standing !== 'unpromoted' &&

@@ -1,4 +1,7 @@
-/** The guard against a release that its members would refuse. The command line asks before it signs, and the leader before it publishes. */
+/**
+ * The guard against a release that its members would refuse. The command line asks before it signs, and the
+ * leader before it publishes.
+ */
 import { passTime } from '../../../node/operator/turns.ts';
 import {
   guarded,
@@ -9,7 +12,9 @@ import {
 } from '../../../node/protocol/index.ts';
 import type { GroveSigners } from '../contract/fleet-results.ts';
 
-/** `members` get the release. A member with an outdated list of signers may be about to get the newest list. */
+/**
+ * `members` get the release. A member with an outdated list of signers may be about to get the newest list.
+ */
 export function refuseSigner(
   name: string,
   signer: string,
@@ -26,7 +31,10 @@ export function refuseSigner(
 const looksMax = 20;
 const lookMs = 250;
 
-/** Asks again for some seconds while `look` objects: a script may have run `apps trust` a moment ago, whose report is still on its way. */
+/**
+ * Asks again for some seconds while `look` objects: a script may have run `apps trust` a moment ago, whose
+ * report is still on its way.
+ */
 export async function afterReports(
   look: () => Objections | Promise<Objections>,
   isPatient: boolean,

@@ -1,8 +1,9 @@
 /**
- * The guard against taking back an app while the release of a later app waits for it. That release would then run, in green, against
- * an earlier release than it was made for.
+ * The guard against taking back an app while the release of a later app waits for it. That release would then
+ * run, in green, against an earlier release than it was made for.
  *
- * The order comes from the definitions, and not from the waits that members report: a member that is off reports no wait, but will get both releases.
+ * The order comes from the definitions, and not from the waits that members report: a member that is off
+ * reports no wait, but will get both releases.
  */
 import { storedPayload } from '../../../../actors/payloads/stored-history.ts';
 import { passTurn } from '../../../node/operator/turns.ts';
@@ -61,7 +62,10 @@ export async function waitingReleases(review: Review): Promise<Objections> {
   );
 }
 
-/** A large grove's payload takes a tenth of a second to read, so the stored scopes tell which versions are worth it. */
+/**
+ * A large grove's payload takes a tenth of a second to read, so the stored scopes tell which versions are
+ * worth it.
+ */
 function versionsUpTo({ node: { store }, before }: Review) {
   const changes = new Map<number, ReturnType<typeof appChangesAt>>();
   const payloads = new Map<number, Promise<Payload | null>>([[before.seq, Promise.resolve(before)]]);
@@ -80,7 +84,10 @@ function versionsUpTo({ node: { store }, before }: Review) {
   };
 }
 
-/** Each app whose release changes, with the apps that come after it and keep their release. Members with the same levels share the answer. */
+/**
+ * Each app whose release changes, with the apps that come after it and keep their release. Members with the
+ * same levels share the answer.
+ */
 const stayingAfter = memoized((was: Assigned) =>
   memoized((is: Assigned) => {
     const afterOf = (app: string) => {
@@ -119,7 +126,8 @@ async function isFreed(
   const running = (name: string) => listedApp(report, name)?.digest ?? releaseIn(reported, name);
   const isUnheard = (name: string) => releaseIn(reported, name) !== releaseIn(before, name);
   if (releaseIn(next, app) === releaseIn(before, app)) return false;
-  // A command or a file goes back only if it names the running release. Any other release is a fix, and the later app keeps waiting for it.
+  // A command or a file goes back only if it names the running release. Any other release is a fix, and the
+  // later app keeps waiting for it.
   if (!waysBack.includes(way) && releaseIn(next, app) !== running(app)) return false;
   if (!isUnheard(app) && troublesOf(report, app).length === 0) return false;
   if (!isUnheard(waiting)) {
@@ -132,7 +140,8 @@ async function isFreed(
     return !outcome.hasFailed && (isFirst || running(waiting) !== releaseIn(before, waiting));
   }
   if (running(waiting) === releaseIn(before, waiting)) return false;
-  // A site that was off for long lacks many releases. Do not object if an earlier version already paired the waiting release with the restored one.
+  // A site that was off for long lacks many releases. Do not object if an earlier version already paired the
+  // waiting release with the restored one.
   for (const seq of downFrom(effectOf, before.seq, report.seq).filter((one) => !isPassedOver(one))) {
     const earlier = await payloadAt(seq);
     const hasWaiting = releaseIn(earlier, waiting) === releaseIn(before, waiting);

@@ -1,6 +1,7 @@
 /**
- * How a wait asks the leader: how often, and how it outlasts a restart. Each answer lists every member, and a wait can last hours on a
- * metered line. So the pause grows with the time waited: a short wait ends promptly, and a long one ends at most an eighth later.
+ * How a wait asks the leader: how often, and how it outlasts a restart. Each answer lists every member, and a
+ * wait can last hours on a metered line. So the pause grows with the time waited: a short wait ends promptly,
+ * and a long one ends at most an eighth later.
  */
 import type { AnswerOf, MethodName, RequestOf } from '../../../daemon/methods/index.ts';
 import { OperatorError } from '../../../node/operator/operator-error.ts';
@@ -38,7 +39,9 @@ export function pollPauseMs(waitedMs: number, leftMs: number): number {
   return Math.max(pollPauseMsMin, Math.min(waitedMs / 8, pollPauseMsMax, Math.ceil(leftMs)));
 }
 
-/** Connects and asks again until `latest`, but no longer than a restart takes. Then it returns the last error. */
+/**
+ * Connects and asks again until `latest`, but no longer than a restart takes. Then it returns the last error.
+ */
 export async function askUntil<Answer>(
   leader: AskedLeader,
   latest: number,
@@ -70,7 +73,10 @@ function passingError(thrown: unknown): OperatorError {
   return new OperatorError('lost', message);
 }
 
-/** A connection to a machine that vanished ends only after its idle time-out, which can be later than the wait's. */
+/**
+ * A connection to a machine that vanished ends only after its idle time-out, which can be later than the
+ * wait's.
+ */
 function inTime<Answer>(answer: Promise<Answer>, deadline: number, signal?: AbortSignal): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const giveUp = () => {

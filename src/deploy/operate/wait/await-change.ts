@@ -1,6 +1,7 @@
 /**
- * The wait for a change: `--wait` of the command line, and `wait` of a client and of a node. It asks the leader until `judgeWait` says
- * that the wait is over. It prints nothing: a command shows the progress through its `WaitWatcher`.
+ * The wait for a change: `--wait` of the command line, and `wait` of a client and of a node. It asks the
+ * leader until `judgeWait` says that the wait is over. It prints nothing: a command shows the progress
+ * through its `WaitWatcher`.
  */
 import type { AnswerOf, RequestOf } from '../../../daemon/methods/index.ts';
 import { OperatorError } from '../../../node/operator/operator-error.ts';
@@ -35,11 +36,17 @@ export interface WaitOptions extends Omit<Wait, 'seq'> {
   readonly wait?: true;
   /** The values that the request sets. They are judged when it had nothing to publish. */
   readonly values?: AwaitedChange['values'];
-  /** The request removes the values that it does not name, so with nothing to publish it repeats earlier removals. */
+  /**
+   * The request removes the values that it does not name, so with nothing to publish it repeats earlier
+   * removals.
+   */
   readonly prune?: boolean | undefined;
 }
 
-/** With `change` the leader judges that change, and without it the whole grove. A `seq` of 0 means the newest version. */
+/**
+ * With `change` the leader judges that change, and without it the whole grove. A `seq` of 0 means the newest
+ * version.
+ */
 interface AwaitedVersion {
   readonly seq: number;
   readonly change: AwaitedChange | null;
@@ -94,7 +101,10 @@ export async function awaitChange(
   return { version, tried, promotion, failure: tried.failure ?? rolloutFailure(promotion) ?? ofVersion };
 }
 
-/** Runs `awaitChange`, then handles the rest of the answer to a params file: members' first own values, and values that were left out. */
+/**
+ * Runs `awaitChange`, then handles the rest of the answer to a params file: members' first own values, and
+ * values that were left out.
+ */
 export async function awaitAnswer(
   leader: AskedLeader,
   answer: AwaitedAnswer,
@@ -112,7 +122,10 @@ export async function awaitAnswer(
   return { ...ended, failure: isOnlyWindows ? leftOutFailure(answer, ofFirst ?? failure) : ofFirst };
 }
 
-/** Rebuilds the answer to that version from the history. If later requests got the same number, the verdict covers them too. */
+/**
+ * Rebuilds the answer to that version from the history. If later requests got the same number, the verdict
+ * covers them too.
+ */
 async function awaitNumbered(
   leader: AskedLeader,
   seq: number,
@@ -125,7 +138,8 @@ async function awaitNumbered(
   const answer = { ...entry, ...noted };
   const target = targetOf(answer, { ...options, values }, trialIn(entry) ?? answer.trial);
   const ended = await awaitAnswer(leader, answer, target, optionsNow(), watcher);
-  // A leader that does not know those requests has to assume that they repeated every value with which a member has trouble.
+  // A leader that does not know those requests has to assume that they repeated every value with which a
+  // member has trouble.
   const troubled = troubledValues(ended.promotion ?? ended.version);
   const more = answered === undefined && troubled.length > 0 ? troubled : repeated;
   if (ended.failure !== null || more === undefined) return ended;
@@ -162,12 +176,16 @@ async function askVersion({ request, errorOf }: AskedLeader, seq: number) {
   const listed = await request('/grove/history', { limit: 1, before_seq: seq + 1 });
   const entry = listed.find((one) => one.seq === seq && one.set_aside_by === undefined);
   if (entry !== undefined) return entry;
-  // The node may be a member that is just behind. Ask for the right error: a member refuses and names its leader, and a leader answers `not_found`.
+  // The node may be a member that is just behind. Ask for the right error: a member refuses and names its
+  // leader, and a leader answers `not_found`.
   await request('/grove/rollout/change', { seq });
   throw errorOf({ code: 'operation_in_progress', message: `version ${seq} has only just been stored` });
 }
 
-/** The trial that the version starts, advances or promotes. An abort leaves no trial to wait for, even if it resumes a displaced trial. */
+/**
+ * The trial that the version starts, advances or promotes. An abort leaves no trial to wait for, even if it
+ * resumes a displaced trial.
+ */
 function trialIn({ changes = [] }: AwaitedAnswer): number | undefined {
   const steps = changes.filter((one) => 'trial' in one);
   const stepOf = (change: string) => steps.find((one) => one.change === change);
@@ -175,7 +193,10 @@ function trialIn({ changes = [] }: AwaitedAnswer): number | undefined {
   return (own ?? (stepOf('trial-aborted') ? undefined : steps[0]))?.trial;
 }
 
-/** The first answer of a wait for a published version. Throws if no answer comes, because the wait then has nothing to judge. */
+/**
+ * The first answer of a wait for a published version. Throws if no answer comes, because the wait then has
+ * nothing to judge.
+ */
 async function askFirst<Answer>(
   leader: AskedLeader,
   seq: number,
@@ -189,7 +210,10 @@ async function askFirst<Answer>(
   throw leader.errorOf({ code: 'not_followed', message, details: { seq } });
 }
 
-/** A version that the leader lacks is a verdict, and wrong usage is found before any question. Any other refusal leaves the wait without one. */
+/**
+ * A version that the leader lacks is a verdict, and wrong usage is found before any question. Any other
+ * refusal leaves the wait without one.
+ */
 function askLeader<Answer>(leader: AskedLeader, seq: number, latest: number, ask: () => Promise<Answer>) {
   return askUntil(leader, latest, ask).catch((error: OperatorError | WaitFailure) => {
     const code = error instanceof OperatorError ? error.failure : error.code;
@@ -197,7 +221,10 @@ function askLeader<Answer>(leader: AskedLeader, seq: number, latest: number, ask
   });
 }
 
-/** What a publish has to wait for. A file can have a trial's values and publish others too: then both are awaited. */
+/**
+ * What a publish has to wait for. A file can have a trial's values and publish others too: then both are
+ * awaited.
+ */
 export function targetOf(answer: AwaitedAnswer, options: WaitOptions, trial: number | undefined): WaitTarget {
   if (trial !== undefined && !isBesideTrial(answer)) return { trial };
   const request = options.all === true ? undefined : requestIn(answer);
@@ -205,8 +232,8 @@ export function targetOf(answer: AwaitedAnswer, options: WaitOptions, trial: num
 }
 
 /**
- * A version before the trial is judged last, because its apps may need the tried values. Where those replaced a value, the trial has
- * judged its members.
+ * A version before the trial is judged last, because its apps may need the tried values. Where those replaced
+ * a value, the trial has judged its members.
  */
 export async function awaitEarlier(
   leader: AskedLeader,

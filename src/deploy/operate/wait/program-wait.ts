@@ -1,4 +1,6 @@
-/** `wait` of a client and of a node: `awaitChange` with a program's arguments, and its verdict as a `Result`. */
+/**
+ * `wait` of a client and of a node: `awaitChange` with a program's arguments, and its verdict as a `Result`.
+ */
 import type { RequestOf, RequestWith } from '../../../daemon/methods/index.ts';
 import { OperatorError } from '../../../node/operator/operator-error.ts';
 import type { Result } from '../../../node/protocol/index.ts';
@@ -23,7 +25,10 @@ export interface Waited {
 
 type Version = { readonly seq: number };
 
-/** Takes an answer of `request`, whose refusal it passes on, or else the number of a version or a trial. `ok` is exit code 0. */
+/**
+ * Takes an answer of `request`, whose refusal it passes on, or else the number of a version or a trial. `ok`
+ * is exit code 0.
+ */
 export type ProgramWait = (
   awaited: Result<Version, WaitFailure> | Version | { readonly trial: number },
   options?: {

@@ -35,7 +35,9 @@ export function rolloutFailure(ended: EndedRollout | null, request?: string): Wa
   return { code: 'not_followed', message, details };
 }
 
-/** `cause` ended the wait's last question. Its own code would say that the change was refused, or never sent. */
+/**
+ * `cause` ended the wait's last question. Its own code would say that the change was refused, or never sent.
+ */
 export function noVerdict(seq: number, cause: OperatorError | WaitFailure): WaitFailure {
   const details =
     cause instanceof OperatorError ? { cause: cause.failure } : { ...cause.details, cause: cause.code };
@@ -96,7 +98,10 @@ export function unfinishedTrial(id: number, why: string, trial: TrialAnswer | un
   return { code: 'trial_unfinished', message, details: { trial: id, ...fetching.details } };
 }
 
-/** Replaces the success of a file's other values, or their wait for `windows`, if the leader has left a value out. */
+/**
+ * Replaces the success of a file's other values, or their wait for `windows`, if the leader has left a value
+ * out.
+ */
 export function leftOutFailure<Code>(
   { left_out = [] }: Pick<Published, 'left_out'>,
   windows: WaitFailure<Code> | null,

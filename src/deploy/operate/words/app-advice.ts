@@ -1,7 +1,8 @@
 /**
  * The leader's advice for an app in trouble.
  *
- * Operators run advice as it is printed. So it names the narrowest command, with app and member, and says when that skips a window.
+ * Operators run advice as it is printed. So it names the narrowest command, with app and member, and says
+ * when that skips a window.
  */
 
 import {
@@ -143,7 +144,10 @@ export function triesAgain(trouble: AppTrouble): boolean {
   return code === 'app-rolled-back' && count !== undefined && isTemporary({ ...trouble, exitCode: exit });
 }
 
-/** Where the operator learns more than the sentence says. Empty when the leader has said all that the member knows. */
+/**
+ * Where the operator learns more than the sentence says. Empty when the leader has said all that the member
+ * knows.
+ */
 function moreAbout(trouble: AppTrouble, reportedApp: ReportedApp | null, machine: Machine): Wording {
   const { app } = trouble;
   if (reportedApp === null) return say`; ${onIt(machine, ctlStep('apps show', app))} says more`;

@@ -1,4 +1,7 @@
-/** The leader's words for files that members still have although a signed definition has dropped them, and for their notices about files. */
+/**
+ * The leader's words for files that members still have although a signed definition has dropped them, and for
+ * their notices about files.
+ */
 
 import { detailsOf, fewOf, getOrInsert, noticeText, stayingText } from '../../../node/protocol/index.ts';
 import type { JudgedMember } from '../../rules.ts';
@@ -9,7 +12,10 @@ const sentencesMax = 5;
 const labelsMax = 3;
 
 // g[impl report.left-files]
-/** One sentence for each file. It may be one that has to stay, such as a file of the distribution, so it is no problem. */
+/**
+ * One sentence for each file. It may be one that has to stay, such as a file of the distribution, so it is no
+ * problem.
+ */
 export function leftFileSentences(members: readonly JudgedMember[]): RolloutSentence[] {
   const labelsByFile = new Map<string, string[]>();
   const add = (file: string, label: string) => getOrInsert(labelsByFile, file, () => []).push(label);
@@ -42,7 +48,10 @@ export function lostJournalSentences(members: readonly JudgedMember[]): RolloutS
     .map((text) => plainSentence(text, 'bad'));
 }
 
-/** Adds an app's notices and leftover files to the `reason` for its state on a member. `own` is the part of `reason` that the member reported. */
+/**
+ * Adds an app's notices and leftover files to the `reason` for its state on a member. `own` is the part of
+ * `reason` that the member reported.
+ */
 export function withLeftFiles(
   reason: string | null,
   own: string,

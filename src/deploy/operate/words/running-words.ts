@@ -1,6 +1,7 @@
 /**
- * Chooses which of an app's values to show on one line. An operator compares sites, so params that differ between sites come first,
- * ordered by fewest distinct values: a release that splits the fleet in two matters more than a per-site address.
+ * Chooses which of an app's values to show on one line. An operator compares sites, so params that differ
+ * between sites come first, ordered by fewest distinct values: a release that splits the fleet in two matters
+ * more than a per-site address.
  */
 
 import {
@@ -18,7 +19,10 @@ export type Running = Pick<MemberApp, 'values' | 'runs'>;
 type Version = Pick<MemberApp, 'state' | 'seq'>;
 
 const differingMax = 8;
-/** Params that are equal on all members pad a line to this many values. The same number of defaults may follow. */
+/**
+ * Params that are equal on all members pad a line to this many values. The same number of defaults may
+ * follow.
+ */
 const valuesMin = 3;
 const valueCharactersMax = 60;
 const digestDigits = 6;

@@ -10,7 +10,10 @@ interface Member {
 const namedMax = 5;
 
 // g[impl fetch.wait]
-/** `sentence` follows another sentence, and names the slowest first. It and `details` are empty when nobody fetches. */
+/**
+ * `sentence` follows another sentence, and names the slowest first. It and `details` are empty when nobody
+ * fetches.
+ */
 export function stillFetching(members: readonly Member[]) {
   const fetching = members
     .flatMap(({ label, fetch }) => (fetch ? [{ label, ...fetch }] : []))

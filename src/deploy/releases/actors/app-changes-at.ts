@@ -4,8 +4,9 @@ import type { DeployStore } from '../../ports.ts';
 
 // g[impl store.scopes]
 /**
- * What a version has changed, without reading its payload. `apps` names an app once for each changed place, and once more for a trial.
- * Null after a gap in the history, and for a version without a stored scope: another leader's, an old one, or a very large change.
+ * What a version has changed, without reading its payload. `apps` names an app once for each changed place,
+ * and once more for a trial. Null after a gap in the history, and for a version without a stored scope:
+ * another leader's, an old one, or a very large change.
  */
 export function appChangesAt(store: DeployStore, seq: number) {
   const [head, previous] = store.historyHeads({ limit: 2, beforeSeq: seq + 1 });

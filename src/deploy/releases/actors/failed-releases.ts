@@ -1,8 +1,9 @@
 /**
  * On the leader: the releases that have failed and run nowhere, for the guard `failed-value`.
  *
- * Reports blame a definition only while the grove assigns it. So the leader judges a definition in the transaction of the version that
- * replaces it, and keeps the result in its notes. The list decides nothing on a member.
+ * Reports blame a definition only while the grove assigns it. So the leader judges a definition in the
+ * transaction of the version that replaces it, and keeps the result in its notes. The list decides nothing on
+ * a member.
  */
 
 import { declareNote, type NoteChanges } from '../../../node/ports/index.ts';
@@ -17,13 +18,18 @@ import {
 import type { Payload, Value } from '../../../node/protocol/types.ts';
 import { type ReportSources, witnessesOf } from './release-witnesses.ts';
 
-/** On the leader: the digests of the definitions that had failed when a version replaced them, oldest first. */
+/**
+ * On the leader: the digests of the definitions that had failed when a version replaced them, oldest first.
+ */
 export const failedReleasesNote = declareNote<readonly string[]>('failedReleases', []);
 
 /** More than the history has versions. */
 const failedMax = 256;
 
-/** The notes that change in the transaction of `after`. A new value can hide those on other levels, so all definitions of its app are judged. */
+/**
+ * The notes that change in the transaction of `after`. A new value can hide those on other levels, so all
+ * definitions of its app are judged.
+ */
 export function releaseNotesAfter(
   sources: ReportSources,
   before: Payload | null,
@@ -39,7 +45,10 @@ export function releaseNotesAfter(
   return judged.length === 0 ? {} : failedReleasesNote.of(failedReleases(sources, before, judged));
 }
 
-/** The noted digests, oldest first, corrected by what the reports say now about these definitions of `current`. */
+/**
+ * The noted digests, oldest first, corrected by what the reports say now about these definitions of
+ * `current`.
+ */
 export function failedReleases(
   sources: ReportSources,
   current: Payload,

@@ -1,8 +1,10 @@
 /**
- * On the leader: the values that have failed outside trials, for the guard `failed-value` and the advised way back.
+ * On the leader: the values that have failed outside trials, for the guard `failed-value` and the advised way
+ * back.
  *
- * Reports blame a value only while the grove has it. So the leader judges a value in the transaction of the version that replaces or hides it,
- * as `failed-releases.ts` does with definitions. The list decides nothing on a member.
+ * Reports blame a value only while the grove has it. So the leader judges a value in the transaction of the
+ * version that replaces or hides it, as `failed-releases.ts` does with definitions. The list decides nothing
+ * on a member.
  */
 
 import { declareNote, type NoteChanges } from '../../../node/ports/index.ts';
@@ -97,7 +99,10 @@ function blamedBy(report: Pick<ReportFacts, 'seq' | 'apps'>): readonly string[] 
     .flatMap(({ params = [] }) => params);
 }
 
-/** The values of `names` that a member has in `to` and not in `from`, trials aside. A value on another level may have hidden them. */
+/**
+ * The values of `names` that a member has in `to` and not in `from`, trials aside. A value on another level
+ * may have hidden them.
+ */
 function gainedValues(from: Payload, to: Payload, names: ReadonlySet<string>): readonly Value[] {
   if (names.size === 0) return [];
   const [before, after] = [withoutTrial(withOnly(from, names)), withoutTrial(withOnly(to, names))];
@@ -107,7 +112,9 @@ function gainedValues(from: Payload, to: Payload, names: ReadonlySet<string>): r
   return [...new Map(gained.map((value) => [placeKey(value), value])).values()];
 }
 
-/** Whether a member had the value, from the same place and not on trial, in the version that it has reported. */
+/**
+ * Whether a member had the value, from the same place and not on trial, in the version that it has reported.
+ */
 function valueReader({ store }: Ports, current: Payload, names: ReadonlySet<string>) {
   const versions = new Map<number, Payload | null>([[current.seq, withOnly(current, names)]]);
   return (fingerprint: string, seq: number, value: Value): boolean => {

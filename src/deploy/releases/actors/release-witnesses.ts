@@ -14,7 +14,10 @@ export interface ReportSources {
   readonly reportOf: (fingerprint: string) => { readonly report: Omit<ReportFacts, 'lost'> } | undefined;
 }
 
-/** The leader's own signed report lags by a second or more, but a wait has seen its present facts. So these stand in for it. */
+/**
+ * The leader's own signed report lags by a second or more, but a wait has seen its present facts. So these
+ * stand in for it.
+ */
 export function presentReports(
   store: DeployStore,
   reporter: Reporter,

@@ -1,4 +1,7 @@
-/** Finds the definitions that a report is about. A member that is off or behind runs what an earlier version assigned. */
+/**
+ * Finds the definitions that a report is about. A member that is off or behind runs what an earlier version
+ * assigned.
+ */
 
 import { storedPayload } from '../../../../actors/payloads/stored-history.ts';
 import { definitionsOf, type Payload, type ReportFacts } from '../../../node/protocol/index.ts';
@@ -7,13 +10,19 @@ import { appChangesAt } from './app-changes-at.ts';
 
 type Definitions = ReturnType<typeof definitionsOf>;
 
-/** Caches the assigned definitions for each report about an earlier version. They do not hold for the apps in `changed`. */
+/**
+ * Caches the assigned definitions for each report about an earlier version. They do not hold for the apps in
+ * `changed`.
+ */
 const assignedEarlier = new WeakMap<
   object,
   { definitions: Definitions | null; changed: readonly string[] }
 >();
 
-/** Returns a look-up. If it is asked about the newest reports first, it reads at most one version for each change of the app. */
+/**
+ * Returns a look-up. If it is asked about the newest reports first, it reads at most one version for each
+ * change of the app.
+ */
 export function reportedDefinitions(store: DeployStore, current: Payload) {
   // `payload` assigns what the version `seq` did, except for the apps in `changed`.
   let payload: Payload | null = current;

@@ -12,7 +12,9 @@ export interface ReleaseLogProgress {
 /** What one version changes in the log. */
 export interface ReleaseLogStep {
   readonly progress: ReleaseLogProgress;
-  /** `texts`: the version's signed texts, by `valueDigest`. A text is stored for as long as an entry names it. */
+  /**
+   * `texts`: the version's signed texts, by `valueDigest`. A text is stored for as long as an entry names it.
+   */
   readonly apps: readonly {
     readonly app: string;
     readonly releaseLog: ReleaseLog;

@@ -1,4 +1,7 @@
-/** Follows groups and members from one version to a later one, through a rename or the replacement of a machine. */
+/**
+ * Follows groups and members from one version to a later one, through a rename or the replacement of a
+ * machine.
+ */
 import { allValues, isSealed, type Payload } from '../../../node/protocol/index.ts';
 
 /** Maps each remaining level to its name in `after`. The empty text stands for the grove. */

@@ -1,11 +1,12 @@
 /**
  * The releases that one app has had at one place, and what became of each. A rollback chooses from this list.
  *
- * The grove's history says what was published, but only the place's members know what ran. A report tells that only while the
- * member is at rest: a trial or a new value hides it again. So the log collects the members' outcomes while a release is in force,
- * and judges the release when a version replaces it.
+ * The grove's history says what was published, but only the place's members know what ran. A report tells
+ * that only while the member is at rest: a trial or a new value hides it again. So the log collects the
+ * members' outcomes while a release is in force, and judges the release when a version replaces it.
  *
- * An entry is "listed" if its release has worked, or may have. The other entries only say why a rollback passes over them.
+ * An entry is "listed" if its release has worked, or may have. The other entries only say why a rollback
+ * passes over them.
  *
  * What must always hold: silence, waiting and trials never take a release off the list.
  */
@@ -24,7 +25,10 @@ interface SignedRelease {
 export interface ReleaseEntry extends SignedRelease {
   /** `unknown`: the leader could not see the members while the release was in force. */
   readonly standing: 'worked' | 'unknown' | PassedOver;
-  /** The last version that members ran with the release. Without reports, the last version that had it in force. */
+  /**
+   * The last version that members ran with the release. Without reports, the last version that had it in
+   * force.
+   */
   readonly workedSeq?: number;
 }
 
@@ -63,8 +67,8 @@ function isRuledOut(standing: ReleaseEntry['standing']): boolean {
 }
 
 /**
- * The newest listed entry that is not in force, the listed entry before it, and the entries after it, newest first.
- * A known failure rules out an unknown entry.
+ * The newest listed entry that is not in force, the listed entry before it, and the entries after it, newest
+ * first. A known failure rules out an unknown entry.
  */
 export function wayBack(place: ScopeReleases, knownFailures: readonly string[] = []) {
   const others = entriesAt(place).filter(({ digest }) => digest !== place.inForce?.digest);
@@ -78,7 +82,10 @@ export function wayBack(place: ScopeReleases, knownFailures: readonly string[] =
   return { target, isUnhealthy, earlier: listed.at(-2), passed };
 }
 
-/** The entries. Once the release in force has failed, the release to which its members went back is listed too. */
+/**
+ * The entries. Once the release in force has failed, the release to which its members went back is listed
+ * too.
+ */
 export function entriesAt(place: ScopeReleases): readonly ReleaseEntry[] {
   const digest = fallbackAt(place)?.digest;
   return place.entries.map((entry) => (entry.digest === digest ? { ...entry, standing: 'worked' } : entry));
@@ -206,8 +213,9 @@ export function withVersion(place: ScopeReleases, version: PlaceVersion): ScopeR
 }
 
 /**
- * Judges the release in force, and puts the next one at the end. A rollback to a listed release takes back all entries after it.
- * A rollback to an unlisted release takes back only the release that it leaves. A failed or unpromoted entry keeps that better reason.
+ * Judges the release in force, and puts the next one at the end. A rollback to a listed release takes back
+ * all entries after it. A rollback to an unlisted release takes back only the release that it leaves. A
+ * failed or unpromoted entry keeps that better reason.
  */
 function replacedBy(
   place: ScopeReleases,

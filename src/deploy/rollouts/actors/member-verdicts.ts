@@ -1,4 +1,7 @@
-/** Collects the node's reports, links and address book, and judges from them whether each member is up to date. */
+/**
+ * Collects the node's reports, links and address book, and judges from them whether each member is up to
+ * date.
+ */
 
 import type { ActorRefFrom } from 'xstate';
 import { bookOf } from '../../../../actors/address-book.ts';
@@ -21,13 +24,17 @@ export function verdictsOf(node: JudgingNode, clock: Clock): GroveVerdicts | nul
   const snapshot = node.supervisor.getSnapshot();
   const verdicts = judgeMembers(node, clock, bookOf(snapshot));
   if (verdicts === null) return null;
-  // A stopping or failed node closes its links, so its members seem to have been off before the publish. That must not complete a rollout.
+  // A stopping or failed node closes its links, so its members seem to have been off before the publish. That
+  // must not complete a rollout.
   return snapshot.matches('stopping') || snapshot.matches('failed') || snapshot.status !== 'active'
     ? { ...verdicts, isThrough: false }
     : verdicts;
 }
 
-/** Like `verdictsOf`, for actors: reads only the notice board, which has the address book as it was last saved. */
+/**
+ * Like `verdictsOf`, for actors: reads only the notice board, which has the address book as it was last
+ * saved.
+ */
 export function postedVerdicts(node: JudgingNode, clock: Clock): GroveVerdicts | null {
   const { book } = noticesOf(node.supervisor.system).supervisor;
   return judgeMembers(node, clock, Object.fromEntries(book.map((row) => [row.fingerprint, row])));

@@ -1,6 +1,6 @@
 /**
- * Whether a member can run signed apps at all. A member that can counts each assigned app as waiting or failing until
- * it runs that definition.
+ * Whether a member can run signed apps at all. A member that can counts each assigned app as waiting or
+ * failing until it runs that definition.
  */
 
 import { hasFeature, type ReportFacts } from '../../../node/protocol/index.ts';

@@ -46,7 +46,10 @@ const newestSecretSeq = memoized((payload: Payload) =>
   [...secretsByKey(payload).values()].flat().reduce((newest, { seq }) => Math.max(newest, seq), 0),
 );
 
-/** An app's listed version also counts a value on probation, and a later value that the app took after it had undone the secret. */
+/**
+ * An app's listed version also counts a value on probation, and a later value that the app took after it had
+ * undone the secret.
+ */
 function versionInForce({ report, passedSeq = 0 }: KnownReport, listed: ListedApp, secret: SealedValue) {
   if (listed.seq === null) return null;
   const troubles = troublesOf(report, listed.app);

@@ -1,12 +1,14 @@
 /**
  * Finds the members that the leader can no longer hear.
  *
- * A quiet member reports once an hour. In between, the leader believes that it runs because a neighbour would report the loss of
- * its link. That belief is wrong when the neighbour is off or has restarted, and a site behind NAT often has no other neighbour.
+ * A quiet member reports once an hour. In between, the leader believes that it runs because a neighbour would
+ * report the loss of its link. That belief is wrong when the neighbour is off or has restarted, and a site
+ * behind NAT often has no other neighbour.
  *
- * So each report names one linked process as its upstream, and a member reports again when the link with that process ends. The
- * upstream has an upstream in turn, up to a member that is linked with the leader. A member is cut off while one process in this
- * chain is gone. Only a new report that names a running upstream ends that, and an old report that arrives late does not.
+ * So each report names one linked process as its upstream, and a member reports again when the link with that
+ * process ends. The upstream has an upstream in turn, up to a member that is linked with the leader. A member
+ * is cut off while one process in this chain is gone. Only a new report that names a running upstream ends
+ * that, and an old report that arrives late does not.
  */
 
 import { detailsOf, type Upstream, upstreamPrefixOf } from '../../../node/protocol/index.ts';
@@ -27,8 +29,8 @@ type Presence = Pick<MemberEvidence, 'link' | 'loss' | 'isAwaited'>;
 
 // g[impl report.cut-off]
 /**
- * Returns a function that says whether a member's chain of upstream neighbours is known to be whole, or since when the leader knows
- * it to be broken. `presences` has every member by its fingerprint.
+ * Returns a function that says whether a member's chain of upstream neighbours is known to be whole, or since
+ * when the leader knows it to be broken. `presences` has every member by its fingerprint.
  */
 export function findCutOffs(
   { relay: { known }, wanted, startedMs, nowMs, ownFingerprint }: LeaderKnowledge,
@@ -41,7 +43,8 @@ export function findCutOffs(
     const heard = known.get(fingerprint);
     if (heard === undefined || presences.get(fingerprint)?.link !== null) return null;
     if (!found.has(fingerprint)) {
-      // Reports of different ages can name each other's authors. This entry ends the walk around such a circle.
+      // Reports of different ages can name each other's authors. This entry ends the walk around such a
+      // circle.
       found.set(fingerprint, null);
       const upstream = detailsOf(heard.report).upstream ?? heard.deliveredBy;
       if (upstream !== undefined) found.set(fingerprint, cutOffBy(upstream, heard));
@@ -75,7 +78,8 @@ export function findCutOffs(
   return (fingerprint) => {
     const chain = cutOffOf(fingerprint);
     if (chain !== 'whole') return { cutOff: chain };
-    // A report that was made without a link names no upstream, and the member that delivered it may not be its author's neighbour.
+    // A report that was made without a link names no upstream, and the member that delivered it may not be
+    // its author's neighbour.
     const report = known.get(fingerprint)?.report;
     return { cutOff: null, isHeardByHub: report !== undefined && detailsOf(report).upstream !== undefined };
   };

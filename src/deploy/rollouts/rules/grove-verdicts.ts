@@ -1,4 +1,7 @@
-/** Collects the evidence on every member from what a node knows, and judges each. The cost is linear in the members. */
+/**
+ * Collects the evidence on every member from what a node knows, and judges each. The cost is linear in the
+ * members.
+ */
 
 import {
   assignedApps,
@@ -45,7 +48,10 @@ interface GroveEvidence {
   readonly met: (fingerprint: string) => { readonly seenMs: number | null; readonly hasJoined: boolean };
   /** Members whose key this node saw in two processes. */
   readonly conflicts: readonly string[];
-  /** By fingerprint, the id of the loss that an operator has seen. Only the leader knows that, and only it counts a loss. */
+  /**
+   * By fingerprint, the id of the loss that an operator has seen. Only the leader knows that, and only it
+   * counts a loss.
+   */
   readonly dismissedLosses?: { readonly [fingerprint: string]: string };
   readonly startedMs: number;
   readonly newLeaderMs: number | null;
@@ -104,8 +110,8 @@ export function judgeGrove(grove: GroveEvidence): GroveVerdicts {
 
 // g[impl report.lost-after]
 /**
- * The previous leader, if it was not heard in the present term. A takeover answers its loss, but its links may time out only after
- * the next versions, which are not to blame.
+ * The previous leader, if it was not heard in the present term. A takeover answers its loss, but its links
+ * may time out only after the next versions, which are not to blame.
  */
 function unheardPredecessor({ payload, relay, newLeaderMs }: GroveEvidence): string | null {
   const previous = payload.terms?.at(-2);
@@ -128,7 +134,10 @@ function hasUnseenLoss(
 }
 
 // g[impl report.levels]
-/** Members whose key to a secret of a level or of the trial is on its way. The members are judged far more often than a payload is published. */
+/**
+ * Members whose key to a secret of a level or of the trial is on its way. The members are judged far more
+ * often than a payload is published.
+ */
 const keylessOf = memoized(membersAwaitingKeys);
 
 type Presence = Omit<MemberEvidence, 'hasConflict' | 'lacksKey'>;
@@ -164,8 +173,9 @@ function presenceOf(grove: GroveEvidence, fingerprint: string, loss: Loss | null
     return { ...known, isAwaited: true };
   const lastMs = heard === null ? seenMs : Math.max(heard.heardMs, seenMs ?? heard.heardMs);
   if (!leads || lastMs === null) return { ...known, hasJoined };
-  // Reports from before a start would otherwise count for an hour. But expect no direct link in a large grove,
-  // or if the member's report names a hub as its upstream, even if the member once had a link with the leader.
+  // Reports from before a start would otherwise count for an hour. But expect no direct link in a large
+  // grove, or if the member's report names a hub as its upstream, even if the member once had a link with the
+  // leader.
   const isBeforeStart = lastMs < startedMs;
   const upstream = heard === null ? undefined : detailsOf(heard.report).upstream;
   const isDirect = seenMs !== null && grove.ownFingerprint.startsWith(upstream?.prefix ?? '');

@@ -1,10 +1,11 @@
 /**
  * Which version is the likely cause that a member fails or has vanished.
  *
- * The newest version is a bad guess: it may be an enrolment, or a change for another group, and an operator who undoes it has two
- * problems. So a version is a suspect only if it came after this member joined, gave it another value, and had not passed there before the trouble began.
- * For a lost member, the version must also have been published shortly before the loss. For a failure the report has to name one of the values that it changed.
- * Apps fail independently, so each failing app has a cause of its own.
+ * The newest version is a bad guess: it may be an enrolment, or a change for another group, and an operator
+ * who undoes it has two problems. So a version is a suspect only if it came after this member joined, gave it
+ * another value, and had not passed there before the trouble began. For a lost member, the version must also
+ * have been published shortly before the loss. For a failure the report has to name one of the values that it
+ * changed. Apps fail independently, so each failing app has a cause of its own.
  *
  * What must always hold: `undo` is advised and offered only for the version that this file names.
  */
@@ -18,11 +19,18 @@ import type { Wanted } from './member-status.ts';
 export interface VersionEffect {
   /** Fingerprints of the members that it added. */
   readonly added: ReadonlySet<string>;
-  /** The params whose value the version changed for this member. `among` limits the search, which is cheaper. */
+  /**
+   * The params whose value the version changed for this member. `among` limits the search, which is cheaper.
+   */
   changedFor(fingerprint: string, among?: readonly string[]): readonly string[];
-  /** False for a change of the members, the abort of a trial, and a version whose predecessor is not stored. */
+  /**
+   * False for a change of the members, the abort of a trial, and a version whose predecessor is not stored.
+   */
   canBeUndone(): boolean;
-  /** The levels on which the version has changed one of these params: groups, fingerprints, and '' for the grove. With a fingerprint: only that member's. */
+  /**
+   * The levels on which the version has changed one of these params: groups, fingerprints, and '' for the
+   * grove. With a fingerprint: only that member's.
+   */
   levelsOf(names: readonly string[], fingerprint?: string): readonly string[];
   /** The secrets that the version has given another text, and the certificates that came with them. */
   rotated(): readonly string[];
@@ -42,13 +50,17 @@ export interface LikelyCause {
   readonly seq: number;
   /** The params that it changed for the member. */
   readonly changed: readonly string[];
-  /** A later version has given the member other values of all these params, so an undo would change nothing. */
+  /**
+   * A later version has given the member other values of all these params, so an undo would change nothing.
+   */
   readonly isReplaced: boolean;
   /** Set where an undo would lead to a failed value, or to an old secret. */
   readonly revert?: PartialRevert | undefined;
 }
 
-/** Reverts only `names`, to the version in which they last worked. Empty `names` mean that no revert helps. */
+/**
+ * Reverts only `names`, to the version in which they last worked. Empty `names` mean that no revert helps.
+ */
 export interface PartialRevert {
   readonly seq: number;
   readonly names: readonly string[];
@@ -88,7 +100,10 @@ export function failureCauses(
 }
 
 // g[impl report.failure-order]
-/** First the apps that fail with one of `params`, then failing apps whose cure waits, then those with the latest cause. Otherwise the most severe stay first. */
+/**
+ * First the apps that fail with one of `params`, then failing apps whose cure waits, then those with the
+ * latest cause. Otherwise the most severe stay first.
+ */
 export function orderedTroubles(
   troubles: readonly AppTrouble[],
   causes: ReadonlyMap<string, LikelyCause>,
@@ -123,8 +138,8 @@ function causeAt(
 }
 
 /**
- * The version with which the member joined, which may be long after its invite; 0 when that is unknown. A new leader also hears
- * old members for the first time, but a failing app of theirs runs an earlier version.
+ * The version with which the member joined, which may be long after its invite; 0 when that is unknown. A new
+ * leader also hears old members for the first time, but a failing app of theirs runs an earlier version.
  */
 function joinedSeq({ heard }: JudgedMember['evidence']): number {
   const firstSeq = heard?.firstSeq ?? 0;
@@ -144,7 +159,8 @@ export function lossSuspects(
     heard !== null && isKnownVersion && hasPassed(heard.report) ? heard.report.seq : (heard?.passedSeq ?? 0);
   const suspects = versions.filter(({ seq, publishedMs }, index) => {
     const previousMs = versions[index - 1]?.publishedMs ?? publishedMs;
-    // A member whose report never came was heard for as long as its link lasted, so only its last version is a suspect.
+    // A member whose report never came was heard for as long as its link lasted, so only its last version is
+    // a suspect.
     const wasHeard =
       heard === null ? seq === lostAfter.seq : heard.report.seq >= seq - 1 || heard.heardMs >= previousMs;
     const isJustBefore = (sinceMs ?? publishedMs) - publishedMs < justBeforeMs + takesMs;
@@ -164,7 +180,8 @@ function startOfFailure(
   effectOf: EffectOf,
 ): number | undefined {
   const open = new Set(blaming.flatMap(({ params = [] }) => params));
-  // A health check notices late, so the member had called the version good. It names only values that no check has passed with.
+  // A health check notices late, so the member had called the version good. It names only values that no
+  // check has passed with.
   const isLate = blaming.some(({ code, params }) => code === 'app-unhealthy' && params !== undefined);
   let found: number | undefined;
   for (const seq of downFrom(effectOf, heard.report.seq, isLate ? 0 : (heard.passedSeq ?? 0))) {

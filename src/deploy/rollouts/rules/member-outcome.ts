@@ -1,8 +1,10 @@
 /**
- * Whether a member is done with what an operator waits for. Every wait and the trial ask `outcomeOf`, and choose only the scope.
+ * Whether a member is done with what an operator waits for. Every wait and the trial ask `outcomeOf`, and
+ * choose only the scope.
  *
- * What must always hold: a member is waiting or stuck only by its own report of the newest version. An older report says nothing
- * about a version that may have ended the trouble. A trial outlasts versions, so there the last report that speaks of the trial counts.
+ * What must always hold: a member is waiting or stuck only by its own report of the newest version. An older
+ * report says nothing about a version that may have ended the trouble. A trial outlasts versions, so there
+ * the last report that speaks of the trial counts.
  */
 
 import {
@@ -33,7 +35,10 @@ export interface GroveNow {
   readonly payload: Payload;
   readonly hash: string;
   readonly members: readonly JudgedMember[];
-  /** An earlier version of this leader's history; null for any other. Slow, and asked only about members that are away. */
+  /**
+   * An earlier version of this leader's history; null for any other. Slow, and asked only about members that
+   * are away.
+   */
   payloadOf(version: VersionId): Payload | null;
   /** Without it, only a member's report says which params its signed apps follow. */
   readonly followedBy?: FollowedBy;
@@ -51,7 +56,9 @@ export type Scope = { readonly hash: string } & (
     }
 );
 
-/** `apps`: the member's apps that follow a tried param, as it has counted them itself. Null when it has not. */
+/**
+ * `apps`: the member's apps that follow a tried param, as it has counted them itself. Null when it has not.
+ */
 interface TrialScope {
   readonly wait: 'trial';
   readonly apps: TriedApps | null;
@@ -70,7 +77,8 @@ export function outcomeOf(member: JudgedMember, scope: Scope | TrialScope): Outc
   const report = evidence.heard?.report;
   if (report?.hash !== scope.hash || verdict.cause === 'restarted') return unanswered;
   const outcome = answerOf(member, report, scope);
-  // A request concerns only apps. A version may also be held up by the node, which the verdict has judged above.
+  // A request concerns only apps. A version may also be held up by the node, which the verdict has judged
+  // above.
   if (outcome.is === 'done') return 'app' in scope ? outcome : unanswered;
   const failsAsNode = verdict.cause !== null || (verdict.state === 'failing' && report.apps.failing === 0);
   const isAway = unanswered.is === 'away' && verdict.state !== 'up-to-date';
@@ -142,7 +150,10 @@ function answerToRestart(
 
 export const awayStates: readonly string[] = ['off', 'silent', 'behind'];
 
-/** The member's last word is that it has these values, and that no app which follows one of them fails or waits. */
+/**
+ * The member's last word is that it has these values, and that no app which follows one of them fails or
+ * waits.
+ */
 function hasConfirmed(
   { fp, verdict, evidence }: JudgedMember,
   names: readonly string[],
@@ -150,7 +161,8 @@ function hasConfirmed(
   now: GroveNow,
 ): boolean {
   const report = evidence.heard?.report;
-  // Every other cause is a doubt about the report itself, such as a copied key or a program that does not understand the version.
+  // Every other cause is a doubt about the report itself, such as a copied key or a program that does not
+  // understand the version.
   const isDoubted = verdict.cause !== null && verdict.cause !== 'cut-off' && verdict.cause !== 'no-signers';
   if (cannotRunAny(evidence, names)) return false;
   if (report === undefined || report.seq < seq || isDoubted || evidence.lacksKey) return false;
@@ -188,7 +200,10 @@ function refusesFollower(
 }
 
 // g[impl report.room]
-/** For a report that omits the params of its failing apps for lack of space. The leader derives those of signed apps from their definitions. */
+/**
+ * For a report that omits the params of its failing apps for lack of space. The leader derives those of
+ * signed apps from their definitions.
+ */
 function failsInOtherSignedApps(
   fingerprint: string,
   report: Omit<ReportFacts, 'lost'>,

@@ -1,14 +1,16 @@
 /**
  * The state of one member: up to date, behind, off … and why.
  *
- * The leader cannot inspect a member's machine. It has a signed report that may be an hour old, perhaps a link, and what others say
- * of links that they lost. These can disagree, and an operator who reads "up to date" will not look any further.
+ * The leader cannot inspect a member's machine. It has a signed report that may be an hour old, perhaps a
+ * link, and what others say of links that they lost. These can disagree, and an operator who reads "up to
+ * date" will not look any further.
  *
- * So `judgeMember` asks in a fixed order. Can the member be heard at all? Is its report from the process that runs now? Does the
- * report name the newest payload? Do its apps follow? The first "no" gives the state.
+ * So `judgeMember` asks in a fixed order. Can the member be heard at all? Is its report from the process that
+ * runs now? Does the report name the newest payload? Do its apps follow? The first "no" gives the state.
  *
- * What must always hold: a member is up to date only if its own report names this very payload, and only while the leader would hear
- * of its loss. Everything that shows a member's state shows this result. Times are milliseconds by the monotonic clock of the judging node.
+ * What must always hold: a member is up to date only if its own report names this very payload, and only
+ * while the leader would hear of its loss. Everything that shows a member's state shows this result. Times
+ * are milliseconds by the monotonic clock of the judging node.
  */
 
 import {
@@ -84,7 +86,10 @@ export type Said = Pick<ReportFacts, 'seq' | 'hash' | 'apps' | 'problems'>;
 export interface CutOff {
   /** When the leader learned that the member is cut off. */
   readonly knownMs: number;
-  /** Since when the leader expects the member to find a new path: `knownMs`, or when the member's hub came back. */
+  /**
+   * Since when the leader expects the member to find a new path: `knownMs`, or when the member's hub came
+   * back.
+   */
   readonly awaitedMs: number;
 }
 
@@ -213,7 +218,10 @@ function judgeLacking(
 }
 
 // g[impl report.cut-off]
-/** The member has a minute to find another way to a leader that has links. After that, waits treat it like a member that is off. */
+/**
+ * The member has a minute to find another way to a leader that has links. After that, waits treat it like a
+ * member that is off.
+ */
 function judgeCutOff(member: MemberEvidence, cutOff: CutOff, wanted: Wanted, nowMs: number): MemberVerdict {
   const sinceMs = member.heard?.heardMs ?? cutOff.knownMs;
   const knownMs = Math.min(cutOff.knownMs, sinceMs + reportFreshMs);
@@ -230,7 +238,8 @@ function judgeOff(member: MemberEvidence, loss: Loss, wanted: Wanted, nowMs: num
   // The reason is known, so no version is blamed.
   if (loss.isTooOld) return verdict('off', loss.sinceMs, 'too-old');
   const last = wanted.versions.findLast(({ publishedMs }) => publishedMs <= loss.knownMs) ?? null;
-  // Without a report nothing says what the member has confirmed: only a loss soon after the publish is suspicious.
+  // Without a report nothing says what the member has confirmed: only a loss soon after the publish is
+  // suspicious.
   const isLost =
     last !== null &&
     (heard === null
@@ -253,7 +262,10 @@ function confirms(report: Said, { seq }: PublishedVersion, { versions }: Wanted)
   return isKnownVersion && (stateOfApps(report) === 'up-to-date' || onlyWaits(report));
 }
 
-/** Of a member that fell silent: the first version that it did not confirm, if its report was fresh at that publish. */
+/**
+ * Of a member that fell silent: the first version that it did not confirm, if its report was fresh at that
+ * publish.
+ */
 function firstUnconfirmed(
   { report, heardMs }: NonNullable<MemberEvidence['heard']>,
   wanted: Wanted,
@@ -265,8 +277,8 @@ function firstUnconfirmed(
 
 // g[impl report.through]
 /**
- * Whether a member keeps a wait for the version `seq` from succeeding. `all`: members that were off before the publish
- * are waited for too. States are text, because a newer node may answer with others.
+ * Whether a member keeps a wait for the version `seq` from succeeding. `all`: members that were off before
+ * the publish are waited for too. States are text, because a newer node may answer with others.
  */
 export function holdsUpWait(
   { state, lostAfterSeq }: { readonly state: string; readonly lostAfterSeq: number | null },

@@ -1,12 +1,13 @@
 /**
  * When `--wait` gives up: after its time-out, or when the leader expects nothing more of the awaited members.
  *
- * An app that has worked before does not try undone values again, so the wait ends at once. An app that has never worked is tried
- * again for ever, because it may only lack a database that is still being installed. The wait must not fail for such an app that
- * is about to work, nor last for the time-out of a `prepare` when the app is simply broken. So it gives up when one more try has
- * failed, which began after every other app of the awaited members had finished.
- * A failed `check` is repeated for ever too. A person at a terminal waits a few seconds more for it, and a script until the time-out,
- * because the check may yet pass. A `prepare` that exits with 79 gets those few seconds in both cases.
+ * An app that has worked before does not try undone values again, so the wait ends at once. An app that has
+ * never worked is tried again for ever, because it may only lack a database that is still being installed.
+ * The wait must not fail for such an app that is about to work, nor last for the time-out of a `prepare` when
+ * the app is simply broken. So it gives up when one more try has failed, which began after every other app of
+ * the awaited members had finished. A failed `check` is repeated for ever too. A person at a terminal waits a
+ * few seconds more for it, and a script until the time-out, because the check may yet pass. A `prepare` that
+ * exits with 79 gets those few seconds in both cases.
  */
 
 import { type AppTrouble, meaningOf } from '../../../node/protocol/index.ts';
@@ -45,7 +46,10 @@ export interface WatchedMember {
   readonly outcome?: Outcome;
 }
 
-/** The state of a wait between two polls. Times count from its start, and members are named by their fingerprints. */
+/**
+ * The state of a wait between two polls. Times count from its start, and members are named by their
+ * fingerprints.
+ */
 export interface Patience {
   readonly end: 'timed-out' | 'failed' | null;
   /** When the time-out ends the wait, going by the last answer. */
@@ -53,13 +57,21 @@ export interface Patience {
   /** Labels of the awaited members whose `check` has kept failing for those few seconds. */
   readonly failingChecks: readonly string[];
   readonly longestSeconds: number;
-  /** When the wait gives up on stuck members: a moment after its start, or after the answer in which they became stuck. */
+  /**
+   * When the wait gives up on stuck members: a moment after its start, or after the answer in which they
+   * became stuck.
+   */
   readonly stuckEndsMs: number;
   /** When an awaited member was last seen to receive files. The default time-out counts from then. */
   readonly fetchingMs: number;
-  /** A member's failed tries when it was first seen between two tries while no app was waiting, and whether a further one has failed. */
+  /**
+   * A member's failed tries when it was first seen between two tries while no app was waiting, and whether a
+   * further one has failed.
+   */
   readonly tries: ReadonlyMap<string, { readonly count: number; readonly hasFailedAgain: boolean }>;
-  /** A member's failed tries when it was first seen to be held up only by checks, and the time waited then. */
+  /**
+   * A member's failed tries when it was first seen to be held up only by checks, and the time waited then.
+   */
   readonly checks: ReadonlyMap<string, { readonly count: number; readonly waitedMs: number }>;
 }
 
@@ -93,7 +105,8 @@ export function patienceAfter(before: Patience, wait: Wait, seen: Seen): Patienc
   const fetchingMs = isDefault && prospect.is_fetching ? waitedMs : before.fetchingMs;
   const longestSeconds = Math.max(before.longestSeconds, ...awaited.map((one) => one.takes_seconds ?? 0));
   const endsMs = fetchingMs + (wait.timeout ?? defaultSeconds(awaited, longestSeconds)) * 1_000;
-  // The operator may have acted just before this command, and the member's report of that is still on its way.
+  // The operator may have acted just before this command, and the member's report of that is still on its
+  // way.
   const stuckEndsMs =
     prospect.is_stuck && isDefault ? Math.min(before.stuckEndsMs, waitedMs + answerWithinMs) : never;
 
@@ -115,8 +128,9 @@ export function patienceAfter(before: Patience, wait: Wait, seen: Seen): Patienc
 }
 
 /**
- * A member reports less time once a slow step is over, and none for a definition that it has yet to receive. So the longest time
- * that any member has reported counts, except for a member whose apps do not get as far as a probation.
+ * A member reports less time once a slow step is over, and none for a definition that it has yet to receive.
+ * So the longest time that any member has reported counts, except for a member whose apps do not get as far
+ * as a probation.
  */
 function defaultSeconds(awaited: readonly WatchedMember[], longestSeconds: number): number {
   const appsSeconds = awaited.map(({ takes_seconds = 0, troubles = [], apps }) => {
@@ -128,7 +142,10 @@ function defaultSeconds(awaited: readonly WatchedMember[], longestSeconds: numbe
   return timeoutDefaultSeconds + Math.max(0, ...appsSeconds);
 }
 
-/** `failing`: the members whose count has risen, because a member reports the last failure also while the fix runs. */
+/**
+ * `failing`: the members whose count has risen, because a member reports the last failure also while the fix
+ * runs.
+ */
 function countChecks(before: Patience['checks'], { awaited, waitedMs }: Seen, seq: number) {
   const checks = new Map(before);
   const failing: WatchedMember[] = [];
@@ -156,7 +173,10 @@ function countTries(before: Patience['tries'], awaited: readonly WatchedMember[]
   return tries;
 }
 
-/** The failed tries of the member's undone apps that are tried again, and of first changes whose undo has failed too. */
+/**
+ * The failed tries of the member's undone apps that are tried again, and of first changes whose undo has
+ * failed too.
+ */
 function triesOf({ troubles = [] }: WatchedMember): number {
   const retried = troubles.filter(({ code, is_first_undo }) => code === 'app-rolled-back' || is_first_undo);
   return retried.reduce((sum, { count = 0 }) => sum + count, 0);
@@ -166,7 +186,10 @@ function hasGivenUp(member: WatchedMember): boolean {
   return member.outcome?.is === 'stuck' && triesOf(member) === 0;
 }
 
-/** The fewest failed tries among the member's busy apps. 0 unless each fails its `check`, and asks for no later try. */
+/**
+ * The fewest failed tries among the member's busy apps. 0 unless each fails its `check`, and asks for no
+ * later try.
+ */
 function failedChecksOf({ troubles = [], apps }: WatchedMember): number {
   const tries = troubles
     .filter((one) => meaningOf(one).outcome === 'busy' && !meaningOf(one).isAfterChange)

@@ -1,8 +1,9 @@
 /**
  * Whether a retry, a restart or a resume has worked: the rule behind their `--wait`.
  *
- * A member marks its apps in the transaction that stores the request, and reports an undone app as waiting from then on. So a report
- * that names the newest version is no older than the request, and an undo in it is the result of the new try.
+ * A member marks its apps in the transaction that stores the request, and reports an undone app as waiting
+ * from then on. So a report that names the newest version is no older than the request, and an undo in it is
+ * the result of the new try.
  */
 import { askedBy, type Retry } from '../../../node/protocol/index.ts';
 import { troublesOf } from './app-troubles.ts';
@@ -13,7 +14,10 @@ import { mayHaveApp } from './member-requests.ts';
 import { holdsUpVersion } from './member-status.ts';
 
 // g[impl retry.wait]
-/** The state `rolled-back` says that waiting is of no use for any awaited member. `published`: the payload of the request. */
+/**
+ * The state `rolled-back` says that waiting is of no use for any awaited member. `published`: the payload of
+ * the request.
+ */
 export function judgeRetry(
   retry: Retry,
   now: Omit<GroveNow, 'payloadOf'>,
@@ -39,14 +43,20 @@ export function judgeRetry(
   };
 }
 
-/** For a member that the request does not name. The report of one that is still applying may lack a newly assigned app. */
+/**
+ * For a member that the request does not name. The report of one that is still applying may lack a newly
+ * assigned app.
+ */
 function isConcerned(member: JudgedMember, { app, restart }: Retry, hash: string): boolean {
   const { verdict, evidence } = member;
   if (!restart) return verdict.state !== 'invited';
   return mayHaveApp(member, app) || (verdict.state === 'applying' && evidence.heard?.report.hash !== hash);
 }
 
-/** A retry does not wait for a member that was off already, unless it names the member or has something to do there. */
+/**
+ * A retry does not wait for a member that was off already, unless it names the member or has something to do
+ * there.
+ */
 function isExpected(
   { fp, verdict, evidence: { heard } }: JudgedMember,
   { app, on, seq, restart }: Retry,

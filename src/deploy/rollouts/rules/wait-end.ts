@@ -1,8 +1,9 @@
 /**
- * Whether a `--wait` is over, and with which outcome. The command line asks the leader, calls `judgeWait`, and prints.
+ * Whether a `--wait` is over, and with which outcome. The command line asks the leader, calls `judgeWait`,
+ * and prints.
  *
- * It runs in the client, which alone knows the time waited and the options. So it reads only what every leader answers, and takes
- * the states of members as text, because a newer leader may know others.
+ * It runs in the client, which alone knows the time waited and the options. So it reads only what every
+ * leader answers, and takes the states of members as text, because a newer leader may know others.
  */
 import {
   appsAwaitingWindow,

@@ -1,11 +1,13 @@
 /**
  * The way back from a likely cause.
  *
- * `undo` brings back whatever that version has replaced. After two bad values this is the first of them, and an operator who follows
- * such advice alternates between the two for ever. It may also be a password that was changed because it had leaked.
+ * `undo` brings back whatever that version has replaced. After two bad values this is the first of them, and
+ * an operator who follows such advice alternates between the two for ever. It may also be a password that was
+ * changed because it had leaked.
  *
- * What must always hold: no advice leads to a value that has failed or has run nowhere, nor to the earlier text of a secret.
- * The exception is the undo of a version whose releases wait for each other, which have to go back together with their secret.
+ * What must always hold: no advice leads to a value that has failed or has run nowhere, nor to the earlier
+ * text of a secret. The exception is the undo of a version whose releases wait for each other, which have to
+ * go back together with their secret.
  */
 
 import {
@@ -36,7 +38,10 @@ interface History {
 }
 
 // g[impl report.way-back]
-/** What to do in place of an undo of the cause; undefined where the undo is right. `troubles`: none for a lost member. */
+/**
+ * What to do in place of an undo of the cause; undefined where the undo is right. `troubles`: none for a lost
+ * member.
+ */
 export function revertInstead(
   cause: LikelyCause,
   troubles: readonly AppTrouble[],
@@ -84,7 +89,10 @@ function withWaitingApps({ evidence: { heard } }: JudgedMember, app: string | un
 }
 
 // g[impl order.way-back]
-/** An undo is right if one version has brought all these releases. Otherwise it would leave a waiting release, or bring back a failed one. The other `apps` wait for the first. */
+/**
+ * An undo is right if one version has brought all these releases. Otherwise it would leave a waiting release,
+ * or bring back a failed one. The other `apps` wait for the first.
+ */
 export function revertTogether(
   causeSeq: number,
   apps: readonly string[],
@@ -97,7 +105,8 @@ export function revertTogether(
   const brings = (app: string) => (seq: number) => changes(seq, [paramOfApp(app)]).length > 0;
   const [awaited = '', ...waiting] = apps;
   const firstBad = earlier.findLast(brings(awaited)) ?? causeSeq;
-  // A waiting release may have been published before the failed release, so the revert may have to go further back.
+  // A waiting release may have been published before the failed release, so the revert may have to go further
+  // back.
   const waitingSeqs = waiting.flatMap((app) => {
     const listed = listedApp(heard?.report, app);
     const hasRun = listed?.digest === undefined && listed?.seq !== null;
@@ -116,7 +125,10 @@ export function revertTogether(
   return { seq: firstSeq - 1, names, levels: onlyLevels(effects, fp, names) };
 }
 
-/** The levels whose last change reached the member, if that of another level did not. `versions`: the newest first. */
+/**
+ * The levels whose last change reached the member, if that of another level did not. `versions`: the newest
+ * first.
+ */
 function onlyLevels(versions: readonly VersionEffect[], fingerprint: string, names: readonly string[]) {
   const isOwn = new Map<string, boolean>();
   for (const effect of versions.toReversed()) {

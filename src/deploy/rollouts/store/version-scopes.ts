@@ -1,4 +1,7 @@
-/** `grove_version_scopes`: what each of the last versions that this node published has touched. A missing row only costs time. */
+/**
+ * `grove_version_scopes`: what each of the last versions that this node published has touched. A missing row
+ * only costs time.
+ */
 
 import type { DamageReport } from '../../../node/store/damage.ts';
 import type { SqlConnection } from '../../../node/store/database.ts';
@@ -15,7 +18,10 @@ export interface ScopesTable extends Pick<DeployTables, 'scopeAt'> {
 
 /** A version that touches more is likely to be read anyway. */
 const scopeBytesMax = 16_384;
-/** More than `suspectsMax`, because the search for the cause of a lagging member's failure starts below the newest version. */
+/**
+ * More than `suspectsMax`, because the search for the cause of a lagging member's failure starts below the
+ * newest version.
+ */
 const keptMax = 4 * suspectsMax;
 
 // g[impl store.scopes]

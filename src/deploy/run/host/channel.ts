@@ -1,6 +1,7 @@
 /**
- * Seals the turns between the command line and the root helper. Both keys are made for one order and stand in it, so no node on the way
- * can read, change, repeat or leave out a turn. The turn's number is the nonce: each side seals one text for a turn.
+ * Seals the turns between the command line and the root helper. Both keys are made for one order and stand in
+ * it, so no node on the way can read, change, repeat or leave out a turn. The turn's number is the nonce:
+ * each side seals one text for a turn.
  */
 import * as crypto from 'node:crypto';
 import { isRunByAuthor, type RunMessage, spkiOfKey } from '../../../node/protocol/index.ts';
@@ -22,7 +23,10 @@ const options = { authTagLength: 16 };
 export function makeRunKey() {
   const { publicKey, privateKey } = crypto.generateKeyPairSync('x25519');
   const own = publicKey.export({ format: 'der', type: 'spki' }).toString('base64url');
-  /** Throws for a text that is no usable key. `member` keeps two channels apart when one member copies another's challenge. */
+  /**
+   * Throws for a text that is no usable key. `member` keeps two channels apart when one member copies
+   * another's challenge.
+   */
   function channelTo<Sent, Heard>(other: string, member: string): RunChannel<Sent, Heard> {
     const shared = crypto.diffieHellman({ privateKey, publicKey: keyOf(Buffer.from(other, 'base64url')) });
     const derive = (from: string, to: string) =>

@@ -13,8 +13,9 @@ export function holdAfterCrash(system: GroveSystem, store: GroveStore) {
 
 // g[impl trial.watchers]
 /**
- * The value on trial may have caused the last crash, and may crash the program again at the first call. So a member waits the full time,
- * in which its report can reach the leader and an abort can arrive. A leader that tries the value waits until it has counted its crash.
+ * The value on trial may have caused the last crash, and may crash the program again at the first call. So a
+ * member waits the full time, in which its report can reach the leader and an abort can arrive. A leader that
+ * tries the value waits until it has counted its crash.
  */
 function reportsCrash({ membership, reporter, supervisor }: GroveSystem, store: GroveStore): boolean {
   const trial = membership?.trial;

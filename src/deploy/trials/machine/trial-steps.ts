@@ -1,4 +1,7 @@
-/** The context of the trial's machine, and its steps: pure functions from context and event to changes and messages. */
+/**
+ * The context of the trial's machine, and its steps: pure functions from context and event to changes and
+ * messages.
+ */
 
 import type { ChildHappened, ChildNews, ChildStart } from '../../../../machines/child-events.ts';
 import type {
@@ -35,7 +38,10 @@ export interface TrialContext extends TrialInput {
   readonly bakeEndsMs: number | null;
   /** Why the publisher refused the abort. */
   readonly refusal: string | null;
-  /** The last abort that this machine saw: the trial, the version that dropped it, and whether a failure was the cause. */
+  /**
+   * The last abort that this machine saw: the trial, the version that dropped it, and whether a failure was
+   * the cause.
+   */
   readonly lastAbort: {
     readonly id: number;
     readonly seq: number;
@@ -88,7 +94,9 @@ export function verdictIn({ trial }: TrialContext, event: ToTrial): TrialJudgeme
   return event.judgement.question === questionOf(trial) ? event.judgement.verdict : null;
 }
 
-/** A judgement of the present question that finds neither a failure nor a doubt; null for every other event. */
+/**
+ * A judgement of the present question that finds neither a failure nor a doubt; null for every other event.
+ */
 export function soundJudgement(context: TrialContext, event: ToTrial): TrialJudgement | null {
   const verdict = verdictIn(context, event);
   return event.type === 'trial.judged' && (verdict === 'waiting' || verdict === 'confirmed')
@@ -108,8 +116,8 @@ export function isWaveDue(context: TrialContext, event: ToTrial): boolean {
 }
 
 /**
- * Two refusals need no operator: of a request that the machine has withdrawn, and of a step that another change has overtaken.
- * The machine requests that step again, for the newer payload.
+ * Two refusals need no operator: of a request that the machine has withdrawn, and of a step that another
+ * change has overtaken. The machine requests that step again, for the newer payload.
  */
 export function refuses({ trial }: TrialContext, event: ToTrial, step: OwnStep): boolean {
   if (event.type !== 'publish.refused' || trial === null) return false;
@@ -150,7 +158,9 @@ export function takeBack(_context: TrialContext, { seq, trial }: TrialChanged): 
   return changing({ seq, trial, judgement: null, ...afresh, reason: restored });
 }
 
-/** A payload from a member ends a trial without an event: the leader reported that end before it was restored. */
+/**
+ * A payload from a member ends a trial without an event: the leader reported that end before it was restored.
+ */
 export function end(context: TrialContext, event: TrialChanged): TrialStep {
   const { seq, actor, ending } = event;
   const changes = { seq, trial: null, ...afresh };
@@ -213,7 +223,10 @@ export function noteRefusal(_context: TrialContext, { refusal }: PublishRefused)
 }
 
 // g[impl trial.steps]
-/** Requests a step from the publisher. A wave or a promotion sets `expectSeq`, because it is valid only for the judged payload. */
+/**
+ * Requests a step from the publisher. A wave or a promotion sets `expectSeq`, because it is valid only for
+ * the judged payload.
+ */
 export function request(context: TrialContext, step: OwnStep): TrialStep {
   const { ownFingerprint, seq, reason, failed, judgement } = context;
   const trial = trialOf(context);

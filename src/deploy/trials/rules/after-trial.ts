@@ -18,7 +18,9 @@ import { cannotRunAny } from '../../rollouts/rules/app-readiness.ts';
 import type { JudgedMember } from '../../rollouts/rules/grove-verdicts.ts';
 
 // g[impl trial.kept-values]
-/** The tried params that the member's apps follow, and of which it has no value in `current` to go back to. */
+/**
+ * The tried params that the member's apps follow, and of which it has no value in `current` to go back to.
+ */
 export function keptNames(
   { fp, evidence }: JudgedMember,
   tried: Payload,
@@ -46,8 +48,8 @@ export function endedApps({ fp }: JudgedMember, tried: Payload, current: Payload
 
 // g[impl trial.other-failures]
 /**
- * The field `failing_otherwise` of an ended trial: the member has taken the promoted change, and fails only in apps whose
- * values the change left as they were.
+ * The field `failing_otherwise` of an ended trial: the member has taken the promoted change, and fails only
+ * in apps whose values the change left as they were.
  */
 export function failsOtherwise({ fp, evidence, verdict }: JudgedMember, tried: Payload): boolean {
   const { trial, ...before } = tried;

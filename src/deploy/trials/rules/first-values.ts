@@ -1,6 +1,7 @@
 /**
- * Which own values of a new member skip a trial. A trial protects services that run, and a new site has none yet. In a trial, its
- * values would wait for the windows of other sites, and be lost when somebody else's release fails.
+ * Which own values of a new member skip a trial. A trial protects services that run, and a new site has none
+ * yet. In a trial, its values would wait for the windows of other sites, and be lost when somebody else's
+ * release fails.
  */
 import {
   allValues,
@@ -48,7 +49,10 @@ export function firstOwnValues(
   });
 }
 
-/** Definitions, and params that no app in force follows: no site needs those to open, so they never skip a trial. */
+/**
+ * Definitions, and params that no app in force follows: no site needs those to open, so they never skip a
+ * trial.
+ */
 export function namesToTry(
   current: Payload,
   wanted: readonly WantedPlace[],
@@ -82,8 +86,8 @@ function listOf({ evidence: { heard } }: JudgedMember) {
 }
 
 /**
- * An app that has run with its default values alone may name no version. The health `unchecked` proves no run: an
- * app with `confirm.every` starts in that state.
+ * An app that has run with its default values alone may name no version. The health `unchecked` proves no
+ * run: an app with `confirm.every` starts in that state.
  */
 function hasRun({ seq, state, health, awaitsWindow }: ListedApp): boolean {
   return (

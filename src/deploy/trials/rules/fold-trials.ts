@@ -1,4 +1,7 @@
-/** Folds the versions of a trial into one entry of the history: its start, its questions, its waves and its end. */
+/**
+ * Folds the versions of a trial into one entry of the history: its start, its questions, its waves and its
+ * end.
+ */
 import type { HistoryChange } from '../../../node/protocol/types.ts';
 
 interface Entry {

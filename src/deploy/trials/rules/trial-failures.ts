@@ -1,4 +1,7 @@
-/** Says where and in what an aborted trial has failed, from the leader's notes. The trial's `reason` may quote a command, so it is not used. */
+/**
+ * Says where and in what an aborted trial has failed, from the leader's notes. The trial's `reason` may quote
+ * a command, so it is not used.
+ */
 import { listedAppsOf, problemEntry, shortFingerprint, someOf } from '../../../node/protocol/index.ts';
 import type { Member, Trial } from '../../../node/protocol/types.ts';
 import { setbacksMax } from '../../apps/rules/index.ts';
@@ -16,7 +19,10 @@ const setbackWords: { readonly [Cause in Setback['cause']]: string } = {
   restart: 'a restart',
 };
 
-/** For the notes of a trial that fails now. Of a member's tried apps, it prefers those whose report fits the setback. */
+/**
+ * For the notes of a trial that fails now. Of a member's tried apps, it prefers those whose report fits the
+ * setback.
+ */
 export function notedSetbacks(
   trial: Trial,
   notes: TrialNotes,

@@ -1,4 +1,7 @@
-/** The view and what is chosen in it, kept in the address as `#/view/path?option=value`, so that it can be linked and reloaded. */
+/**
+ * The view and what is chosen in it, kept in the address as `#/view/path?option=value`, so that it can be
+ * linked and reloaded.
+ */
 import { signal } from '@preact/signals';
 
 export const views = [

@@ -1,4 +1,7 @@
-/** The strip at the foot of every view of the leader: how the newest version lands, what holds it up, and Undo. */
+/**
+ * The strip at the foot of every view of the leader: how the newest version lands, what holds it up, and
+ * Undo.
+ */
 
 import { signal } from '@preact/signals';
 import type { NextSteps } from '../../../node/protocol/index.ts';
@@ -101,7 +104,9 @@ function Landing({ standing, isStale, dismiss }: LandingProps) {
   );
 }
 
-/** Beside a failure or a loss, only its likely cause is offered: any other version would look like the remedy. */
+/**
+ * Beside a failure or a loss, only its likely cause is offered: any other version would look like the remedy.
+ */
 function undoOffered({ seq, change, troubles: [trouble] }: GroveStanding): number | null {
   if (trouble !== undefined && trouble.stand !== 'probation') return trouble.cause_seq ?? null;
   return change === seq || trouble !== undefined ? change : null;
@@ -134,7 +139,10 @@ export function Undo({ target, text = 'Undo' }: { readonly target: UndoTarget; r
 }
 
 // g[impl report.way-back]
-/** Takes the place of Undo where the leader advises a revert. The strip has no button for other advised commands. */
+/**
+ * Takes the place of Undo where the leader advises a revert. The strip has no button for other advised
+ * commands.
+ */
 export function Revert({ steps }: { readonly steps: NextSteps }) {
   const action = steps.actions?.find(({ command }) => command === 'grove revert');
   if (action === undefined || !can('/grove/revert')) return null;

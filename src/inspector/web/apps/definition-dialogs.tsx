@@ -1,4 +1,7 @@
-/** An app's definition as the text that `seedling-ctl apps apply` takes: creating an app from it, and changing one after a preview. */
+/**
+ * An app's definition as the text that `seedling-ctl apps apply` takes: creating an app from it, and changing
+ * one after a preview.
+ */
 
 import { useState } from 'preact/hooks';
 import { appStateFields, paramStateFields } from '../../../deploy/apps/rules/index.ts';
@@ -126,7 +129,9 @@ function PreviewOf({ preview }: { readonly preview: Preview }) {
 
 type Fields = { readonly [field: string]: Json };
 
-/** An app's definition as YAML for the editor. Strings are quoted as in JSON, and templates stand as blocks. */
+/**
+ * An app's definition as YAML for the editor. Strings are quoted as in JSON, and templates stand as blocks.
+ */
 function definitionText(shown: ShownApp): string {
   const params = shown.params.map((param) => {
     const defaults = (['required', 'description', 'secret'] as const).filter((field) => !param[field]);
@@ -142,7 +147,9 @@ function without(fields: object, names: readonly string[]): Fields {
   return Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)));
 }
 
-/** Whole lines of printable characters, the first not indented: such a text reads back unchanged from a block. */
+/**
+ * Whole lines of printable characters, the first not indented: such a text reads back unchanged from a block.
+ */
 const fitsBlock = /^[!-~][\t -~]*\n(?:[\t -~]*\n)*(?<!\n\s*\n)$/;
 
 function linesOf(fields: Fields): readonly string[] {

@@ -1,4 +1,7 @@
-/** The plot of delays, drawn by uPlot: versions on the x axis, milliseconds on a logarithmic y axis, one line for each node. */
+/**
+ * The plot of delays, drawn by uPlot: versions on the x axis, milliseconds on a logarithmic y axis, one line
+ * for each node.
+ */
 import 'uplot/dist/uPlot.min.css';
 import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';

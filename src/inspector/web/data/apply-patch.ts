@@ -1,4 +1,7 @@
-/** Applies the changes that the node sends for a query. What did not change keeps its identity, and so is not drawn again. */
+/**
+ * Applies the changes that the node sends for a query. What did not change keeps its identity, and so is not
+ * drawn again.
+ */
 import type { Json, Patch } from '../../contract.ts';
 
 export function applyPatch(before: Json, patch: Patch): Json {

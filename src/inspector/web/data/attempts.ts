@@ -1,7 +1,7 @@
 /**
- * Changes that this page sent, and whose dialog stayed open: the answer was lost, or the operator went on typing.
- * The page recognises them in the history, to say whether they were published, and to tell them from the changes
- * of others.
+ * Changes that this page sent, and whose dialog stayed open: the answer was lost, or the operator went on
+ * typing. The page recognises them in the history, to say whether they were published, and to tell them from
+ * the changes of others.
  */
 import { isNextSeq } from '../../../node/protocol/index.ts';
 import type { HistoryChange } from '../../contract.ts';
@@ -13,7 +13,9 @@ export interface Attempt {
   readonly digest: string;
   /** The newest version before the request. */
   readonly after: number;
-  /** Empty if they are unknown. Otherwise the request named `after`, so it became the next version or none. */
+  /**
+   * Empty if they are unknown. Otherwise the request named `after`, so it became the next version or none.
+   */
   readonly changes: readonly HistoryChange[];
 }
 

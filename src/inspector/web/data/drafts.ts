@@ -1,6 +1,6 @@
 /**
- * Unsent text of dialogs. The draft outlives its dialog, so that Escape, a wrong click or a session that ended lose
- * nothing. Kept in this page's memory only.
+ * Unsent text of dialogs. The draft outlives its dialog, so that Escape, a wrong click or a session that
+ * ended lose nothing. Kept in this page's memory only.
  */
 import { type Signal, signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
@@ -11,19 +11,30 @@ const draftsMax = 32;
 
 export interface Draft<Typed> {
   readonly typed: Typed;
-  /** The version on the screen when the draft began. With a later one, old text would overwrite a colleague's change. */
+  /**
+   * The version on the screen when the draft began. With a later one, old text would overwrite a colleague's
+   * change.
+   */
   readonly decidedOn: Signal<number>;
   readonly change: (typed: Typed) => void;
-  /** Deletes the draft after it was sent or discarded, so that the next dialog starts with the initial values. */
+  /**
+   * Deletes the draft after it was sent or discarded, so that the next dialog starts with the initial values.
+   */
   readonly forget: () => void;
-  /** Closes the dialog and forgets the draft. While a request `isWaiting`, the draft stays for another attempt. */
+  /**
+   * Closes the dialog and forgets the draft. While a request `isWaiting`, the draft stays for another
+   * attempt.
+   */
   readonly close: (isWaiting?: boolean) => void;
   /** It comes from an earlier dialog. */
   readonly isFromBefore: boolean;
   readonly beginAnew: () => void;
 }
 
-/** `key` names the dialog's subject; `initial` holds the values shown without a draft. `kept` leaves out what must end with the dialog. */
+/**
+ * `key` names the dialog's subject; `initial` holds the values shown without a draft. `kept` leaves out what
+ * must end with the dialog.
+ */
 export function useDraft<Typed>(key: string, initial: Typed, kept = (typed: Typed) => typed): Draft<Typed> {
   const [isFromBefore, setFromBefore] = useState(drafts.has(key));
   const [typed, setTyped] = useState<Typed>((drafts.get(key)?.typed as Typed | undefined) ?? initial);

@@ -3,7 +3,10 @@ import { batch, signal } from '@preact/signals';
 import { type EventRecord, type FeedFrame, newestEventsMax, routineEventTypes } from '../../contract.ts';
 import { rememberEvent, subscribe } from './feed.ts';
 
-/** Newest first. Routine events such as opened links have their own list, so that they cannot displace changes. */
+/**
+ * Newest first. Routine events such as opened links have their own list, so that they cannot displace
+ * changes.
+ */
 export const events = signal<readonly EventRecord[]>([]);
 export const routineEvents = signal<readonly EventRecord[]>([]);
 export const areEventsLoaded = signal(false);

@@ -1,6 +1,6 @@
 /**
- * The one WebSocket to the node. Views subscribe to channels while they are shown; a hidden page keeps only its queries.
- * A lost connection is made again, slower each time.
+ * The one WebSocket to the node. Views subscribe to channels while they are shown; a hidden page keeps only
+ * its queries. A lost connection is made again, slower each time.
  */
 
 import { signal } from '@preact/signals';
@@ -128,7 +128,10 @@ function connect(): void {
   };
 }
 
-/** A browser does not tell why a WebSocket failed, so a request asks whether the session is over. It may have begun another since. */
+/**
+ * A browser does not tell why a WebSocket failed, so a request asks whether the session is over. It may have
+ * begun another since.
+ */
 async function goOnOrEnd(wasEnded: boolean): Promise<void> {
   if (!wasEnded && feedState.value !== 'refused') feedState.value = 'lost';
   const answer = await askAbout(aboutMs);

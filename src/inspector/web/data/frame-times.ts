@@ -1,9 +1,10 @@
 /**
  * When the node sent a frame, by this page's clock.
  *
- * On a congested line, frames still arrive every few seconds, but each is long out of date. A frame carries the node's time, and the two
- * clocks may differ by any amount. A request and its answer bound that difference: the node answered after the page had asked. So a
- * frame's age is never underestimated. After a slow answer, or a step of a clock, frames seem older until the page measures again.
+ * On a congested line, frames still arrive every few seconds, but each is long out of date. A frame carries
+ * the node's time, and the two clocks may differ by any amount. A request and its answer bound that
+ * difference: the node answered after the page had asked. So a frame's age is never underestimated. After a
+ * slow answer, or a step of a clock, frames seem older until the page measures again.
  */
 export class FrameTimes {
   /** The node's clock is at most so far ahead of the page's. */

@@ -1,4 +1,7 @@
-/** The queries that several views share, and the names of members. A signal here is loaded while a component reads it. */
+/**
+ * The queries that several views share, and the names of members. A signal here is loaded while a component
+ * reads it.
+ */
 
 import { batch, computed, signal } from '@preact/signals';
 import { knownStateFields } from '../../../deploy/apps/rules/index.ts';
@@ -96,7 +99,10 @@ export function ownName(): string {
   return own?.label ?? hostname;
 }
 
-/** The label of a member or former member; null for any other node. The longer lists are loaded only if the shorter ones lack it. */
+/**
+ * The label of a member or former member; null for any other node. The longer lists are loaded only if the
+ * shorter ones lack it.
+ */
 export function labelOf(fingerprint: string): string | null {
   if (about.value?.mode !== 'node' || standing.value === null) return null;
   const named = standing.value.named.find((member) => member.fingerprint === fingerprint);
@@ -111,7 +117,10 @@ export function formerLabelOf(fingerprint: string): string | null {
   return labels.value.has(fingerprint) ? null : (former?.label ?? null);
 }
 
-/** Those of these members that the grove still has, under their present labels. All of them until the members are loaded. */
+/**
+ * Those of these members that the grove still has, under their present labels. All of them until the members
+ * are loaded.
+ */
 export function stillMembers(earlier: readonly Member[]): readonly Member[] {
   if (earlier.length === 0 || membersQuery.value.value === null) return earlier;
   const wanted = new Set(earlier.map(({ fingerprint }) => fingerprint));

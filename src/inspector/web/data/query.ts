@@ -1,6 +1,7 @@
 /**
- * What a view shows of the node. A query is a signal: while a component reads it, the node sends its answer over the feed and then
- * the changes. When nothing shows it any more it is forgotten, so an answer from earlier is never taken for the present one.
+ * What a view shows of the node. A query is a signal: while a component reads it, the node sends its answer
+ * over the feed and then the changes. When nothing shows it any more it is forgotten, so an answer from
+ * earlier is never taken for the present one.
  */
 
 import { computed, type ReadonlySignal, signal } from '@preact/signals';
@@ -32,9 +33,15 @@ type Params = { readonly [name: string]: Json };
 
 export const notLoaded: Reading<never> = { value: null, refusal: null, staleSince: null };
 
-/** When the node ended its last round, by this page's clock, while it is silent; null while its frames come in time. */
+/**
+ * When the node ended its last round, by this page's clock, while it is silent; null while its frames come in
+ * time.
+ */
 export const silentSince = signal<number | null>(null);
-/** The node's frames arrive, but its last round is old: the line is slow, or the grove so large that rounds are rare. */
+/**
+ * The node's frames arrive, but its last round is old: the line is slow, or the grove so large that rounds
+ * are rare.
+ */
 export const isDelayed = signal(false);
 
 /** A view that is left and one that opens often share a query. */

@@ -75,9 +75,9 @@ function refusalOf(status: number, text: string): OperatorRefusal {
 const stepMs = 250;
 
 /**
- * A time-out that counts only the time in which the page ran. A page that stood still, on a sleeping laptop or in a busy browser,
- * could not have read an answer meanwhile. A hidden tab waits longer too, because browsers slow its timers.
- * Runs `work` with a signal that aborts once the page has waited for `waitMs`.
+ * A time-out that counts only the time in which the page ran. A page that stood still, on a sleeping laptop
+ * or in a busy browser, could not have read an answer meanwhile. A hidden tab waits longer too, because
+ * browsers slow its timers. Runs `work` with a signal that aborts once the page has waited for `waitMs`.
  */
 async function withTimeout<Result>(
   waitMs: number,

@@ -55,7 +55,9 @@ export function countsInOrder(counts: CategoryCounts): readonly (readonly [Statu
   );
 }
 
-/** Green only when both answers are there and fresh, every member is up to date, and the node has no problem. */
+/**
+ * Green only when both answers are there and fresh, every member is up to date, and the node has no problem.
+ */
 export function groveVerdict(
   status: GroveStatus | null,
   standing: GroveStanding | null,

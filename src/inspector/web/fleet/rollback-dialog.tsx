@@ -1,4 +1,6 @@
-/** Takes an app back to an earlier release, as `seedling-ctl apps rollback` does, after naming that release. */
+/**
+ * Takes an app back to an earlier release, as `seedling-ctl apps rollback` does, after naming that release.
+ */
 import { useRef, useState } from 'preact/hooks';
 import { shortFingerprint } from '../../../node/protocol/index.ts';
 import { releaseTitle } from '../../../support/text/index.ts';
@@ -16,7 +18,10 @@ type Opened = DialogOf<'rollback'>;
 type Releases = ResultOf<'/grove/releases'>;
 type Place = Releases['releases'][number]['places'][number];
 
-/** The words for the leader's own choice. A new leader lacks the reports of earlier releases, and may choose one that failed. */
+/**
+ * The words for the leader's own choice. A new leader lacks the reports of earlier releases, and may choose
+ * one that failed.
+ */
 function leadersChoice(preview: ResultOf<'/grove/rollback'> | null): string {
   return preview?.unproven ? 'an earlier release, which may have failed' : 'the last good release';
 }
@@ -32,7 +37,8 @@ export function RollbackDialog({ app, advised }: Opened) {
 }
 
 function RollbackForm({ app, releases, advised }: Releases & Pick<Opened, 'advised'>) {
-  // The choices stay as they were when the dialog opened, so that a colleague's change cannot move the selection.
+  // The choices stay as they were when the dialog opened, so that a colleague's change cannot move the
+  // selection.
   const [places] = useState(() =>
     placeChoices(
       releases.flatMap((one) => one.places),

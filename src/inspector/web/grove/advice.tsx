@@ -1,6 +1,7 @@
 /**
- * The node's advice, with a button or a link in place of each command that this page can carry out. They are chosen by the `actions`
- * of the answer. Commands for another machine, and those that the page does not have, stay as they are.
+ * The node's advice, with a button or a link in place of each command that this page can carry out. They are
+ * chosen by the `actions` of the answer. Commands for another machine, and those that the page does not have,
+ * stay as they are.
  */
 
 import type { JSX } from 'preact';

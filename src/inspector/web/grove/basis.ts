@@ -1,6 +1,6 @@
 /**
- * What a dialog's change was decided on: the version that its content came from. Before the page publishes on top of a later version,
- * it looks for the changes of others that it would overwrite, and shows those first.
+ * What a dialog's change was decided on: the version that its content came from. Before the page publishes on
+ * top of a later version, it looks for the changes of others that it would overwrite, and shows those first.
  */
 import type { Signal } from '@preact/signals';
 import type { HistoryChange } from '../../contract.ts';
@@ -15,7 +15,10 @@ type Place = Level & { readonly name: string };
 const shownCharactersMax = 80;
 const namedMax = 20;
 
-/** `places`: the values that a change is about. Without any, the node itself judges whether the change still fits. */
+/**
+ * `places`: the values that a change is about. Without any, the node itself judges whether the change still
+ * fits.
+ */
 export function basisOf(places: readonly Place[] | null = null, decided: Signal<number> = decidedOn): Basis {
   return { seq: decided.value, changed: (since) => (places === null ? null : changesOf(places, since)) };
 }
@@ -25,13 +28,14 @@ export function placesIn(changes: readonly HistoryChange[]): readonly Place[] {
 }
 
 /**
- * Names the newest change of each place; if no place changed, the changes of the same params on other levels. Null if nobody has touched these params.
- * A version that the history lacks may have changed them.
+ * Names the newest change of each place; if no place changed, the changes of the same params on other levels.
+ * Null if nobody has touched these params. A version that the history lacks may have changed them.
  */
 export function changesOf(places: readonly Place[], { versions, isIncomplete }: Since): string | null {
   const keyOf = (place: Place) => `${place.name} ${levelKey(place)}`;
   const [names, keys] = [new Set(places.map(({ name }) => name)), new Set(places.map(keyOf))];
-  // A trial has the number of its first version. Once it has ended, its values are gone or have a version of their own.
+  // A trial has the number of its first version. Once it has ended, its values are gone or have a version of
+  // their own.
   const ended = new Set(versions.flatMap(({ changes }) => changes.flatMap(endedTrial)));
   const newest = new Map<string, string>();
   for (const entry of versions.toReversed())

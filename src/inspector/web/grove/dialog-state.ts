@@ -46,7 +46,9 @@ export type DialogOf<Kind extends OpenDialog['kind']> = OpenDialog & { readonly 
 
 export const openDialog = signal<OpenDialog | null>(null);
 
-/** The version on the screen when the dialog opened. It is kept here, because a sign-in draws the dialog anew. */
+/**
+ * The version on the screen when the dialog opened. It is kept here, because a sign-in draws the dialog anew.
+ */
 export const decidedOn = signal(0);
 
 openDialog.subscribe((open) => {

@@ -10,7 +10,10 @@ export function findText(): string {
   return (route.value.options.find ?? '').slice(0, findCharactersMax);
 }
 
-/** Whether one of the texts contains the search text, whatever their case and accents. An empty search matches every text. */
+/**
+ * Whether one of the texts contains the search text, whatever their case and accents. An empty search matches
+ * every text.
+ */
 export function isFound(...texts: readonly (string | null)[]): boolean {
   const part = foldForSearch(findText().trim());
   return part === '' || texts.some((text) => text !== null && foldForSearch(text).includes(part));

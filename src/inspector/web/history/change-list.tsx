@@ -1,4 +1,7 @@
-/** The changes of one version, of a trial or of a preview. Each value stands in a box of its own, so that right-to-left text cannot reorder the line. */
+/**
+ * The changes of one version, of a trial or of a preview. Each value stands in a box of its own, so that
+ * right-to-left text cannot reorder the line.
+ */
 import '../styles/changes.css';
 import { useState } from 'preact/hooks';
 import { withoutHashes } from '../../../deploy/rules.ts';

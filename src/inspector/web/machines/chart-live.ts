@@ -1,6 +1,6 @@
 /**
- * Updates a drawn chart: marks the current states and the last transition, and highlights each new one. It changes
- * the SVG elements directly, because drawing the chart again for every event would be too slow.
+ * Updates a drawn chart: marks the current states and the last transition, and highlights each new one. It
+ * changes the SVG elements directly, because drawing the chart again for every event would be too slow.
  */
 import type { PageChart } from '../../charts/index.ts';
 import type { TransitionTaken } from '../../contract.ts';

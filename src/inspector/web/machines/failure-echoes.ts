@@ -1,19 +1,29 @@
-/** A failure takes several rows as it passes from actor to actor. The legend counts the first, and this file finds the others. */
+/**
+ * A failure takes several rows as it passes from actor to actor. The legend counts the first, and this file
+ * finds the others.
+ */
 import type { EventRecord, MachineRecord, StepTaken } from '../../contract.ts';
 import type { Timeline, TimelineEntry } from '../data/timeline.ts';
 import { isFailure, toneOf } from './meanings.ts';
 import { causeOf } from './row-words.ts';
 
-/** Returns a function that takes every record in order, and says whether it only passes on an earlier failure. */
+/**
+ * Returns a function that takes every record in order, and says whether it only passes on an earlier failure.
+ */
 export function echoFinder({ isLive, actors }: Timeline): (record: TimelineEntry['record']) => boolean {
   /** By actor. A step is recorded before the events that it sends. */
   const lastSteps = new Map<string | null, StepTaken>();
-  /** Actors that have taken no step since a child's error. An actor that does not handle the error fails too. */
+  /**
+   * Actors that have taken no step since a child's error. An actor that does not handle the error fails too.
+   */
   const heardError = new Set<string | null>();
   const isUndo = undoFinder();
   /** The names of the app actors whose chart has told of a failed run already. */
   const failedApps = new Set<unknown>();
-  /** In a trace: when the power was last cut, or a node last failed. The crashes of that moment follow from it. */
+  /**
+   * In a trace: when the power was last cut, or a node last failed. The crashes of that moment follow from
+   * it.
+   */
   let fatalAt: number | null = null;
   const passesOn = (record: Extract<MachineRecord, { kind: 'event' }>): boolean => {
     if (record.event.type.startsWith('xstate.error.')) {

@@ -1,4 +1,7 @@
-/** The actors `tree` and `reports` have no states. This view draws their links instead, with everything flowing from left to right. */
+/**
+ * The actors `tree` and `reports` have no states. This view draws their links instead, with everything
+ * flowing from left to right.
+ */
 import '../styles/gossip.css';
 import type { ComponentChildren } from 'preact';
 import { naturalOrder } from '../../../support/text/index.ts';
@@ -16,7 +19,10 @@ const rowPitch = 50;
 interface Box {
   readonly name: string;
   readonly note: string;
-  /** Classes: `dashed` is a lazy link, `used` is coloured, `thin` carried only an announcement, `many` stands for several peers. */
+  /**
+   * Classes: `dashed` is a lazy link, `used` is coloured, `thin` carried only an announcement, `many` stands
+   * for several peers.
+   */
   readonly look: string;
 }
 
@@ -195,7 +201,9 @@ interface LinesProps {
   readonly only?: (box: Box) => boolean;
 }
 
-/** The picture is one pixel high, at the height of this node, and stretches to the room between two columns. */
+/**
+ * The picture is one pixel high, at the height of this node, and stretches to the room between two columns.
+ */
 function Lines({ boxes, isInbound, only = () => true }: LinesProps) {
   if (boxes.length === 0) return null;
   const lines = boxes

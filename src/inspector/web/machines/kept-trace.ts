@@ -1,6 +1,7 @@
 /**
- * Keeps an opened trace across a reload of its tab. A page cannot read a file again, and most traces are too large for the tab's own
- * storage, so the text goes into IndexedDB. That outlasts the tab, and therefore holds only the trace that was opened last.
+ * Keeps an opened trace across a reload of its tab. A page cannot read a file again, and most traces are too
+ * large for the tab's own storage, so the text goes into IndexedDB. That outlasts the tab, and therefore
+ * holds only the trace that was opened last.
  */
 import { randomHex } from '../data/changes.ts';
 

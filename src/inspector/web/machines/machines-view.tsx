@@ -1,4 +1,7 @@
-/** The machines view: the actors on the left, and beside them the events, one actor's chart, the gossip, or all machines. */
+/**
+ * The machines view: the actors on the left, and beside them the events, one actor's chart, the gossip, or
+ * all machines.
+ */
 import '../styles/machines.css';
 import '../styles/chart.css';
 import '../styles/sequence.css';
@@ -90,7 +93,9 @@ const onWideScreen = {
   details: 'chart',
 } as const;
 
-/** A trace file that is dropped anywhere on the view is opened. Otherwise the browser itself would open it. */
+/**
+ * A trace file that is dropped anywhere on the view is opened. Otherwise the browser itself would open it.
+ */
 function takeDrag(event: DragEvent): void {
   event.preventDefault();
   isDropping.value = event.type === 'dragover';

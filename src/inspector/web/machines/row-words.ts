@@ -27,7 +27,10 @@ export function rowWords(timeline: Timeline, record: TimelineEntry['record'], la
   }
 }
 
-/** The event on the last arrow of a step. An app raises that event itself, while it handles another such as `step.proposed`. */
+/**
+ * The event on the last arrow of a step. An app raises that event itself, while it handles another such as
+ * `step.proposed`.
+ */
 export function causeOf({ event, transitions }: StepTaken): string {
   const isNamed = (type: string) => type !== '' && !type.endsWith('*');
   return transitions.findLast((taken) => taken.to.length > 0 && isNamed(taken.event))?.event ?? event;

@@ -1,4 +1,7 @@
-/** The selection of the machines view: its timeline and moment, and the part, actor or machine that the address names. */
+/**
+ * The selection of the machines view: its timeline and moment, and the part, actor or machine that the
+ * address names.
+ */
 import { computed, effect, signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { StateValue } from '../../contract.ts';
@@ -73,7 +76,10 @@ export function showMachine(machine: string): void {
   location.hash = addressOfPart('chart', { machine });
 }
 
-/** A name that outlasts a restart of the node and a new link: `supervisor`, `app.till`, `app.till.health`, `peer.3fa81c07`. */
+/**
+ * A name that outlasts a restart of the node and a new link: `supervisor`, `app.till`, `app.till.health`,
+ * `peer.3fa81c07`.
+ */
 function addressNameOf(shown: Timeline, actor: TimelineActor): string {
   if (!shown.isLive) return actor.id;
   const parent = shown.actors.get(actor.parent ?? '');
@@ -82,8 +88,9 @@ function addressNameOf(shown: Timeline, actor: TimelineActor): string {
 }
 
 /**
- * Keeps `selectedActor` at an actor that has the address's name or machine, until the returned function is called. The selected actor
- * stays while it runs. Then comes another that runs at the cursor, or else the one that ended last.
+ * Keeps `selectedActor` at an actor that has the address's name or machine, until the returned function is
+ * called. The selected actor stays while it runs. Then comes another that runs at the cursor, or else the one
+ * that ended last.
  */
 export function followAddress(): () => void {
   return effect(() => {
@@ -136,7 +143,10 @@ export function cursorN(): number {
   return cursor.value ?? timeline.value.lastN();
 }
 
-/** The actors of the cursor's moment, with their states. In a trace, one that has not started yet has no state. */
+/**
+ * The actors of the cursor's moment, with their states. In a trace, one that has not started yet has no
+ * state.
+ */
 export function actorsAtCursor(shown: Timeline): readonly TimelineActor[] {
   const actors = [...shown.actors.values()];
   if (shown.isLive && cursor.value === null) return actors;
@@ -161,7 +171,10 @@ export function actorsAtCursor(shown: Timeline): readonly TimelineActor[] {
   });
 }
 
-/** A refused value, a retried run and a failing health check change no state of an app, so the node is asked. It cannot tell for an earlier moment. */
+/**
+ * A refused value, a retried run and a failing health check change no state of an app, so the node is asked.
+ * It cannot tell for an earlier moment.
+ */
 export function toneOfActor(
   { name, machine, ended }: TimelineActor,
   value: StateValue | null,

@@ -1,6 +1,6 @@
 /**
- * The sequence of events between actors and with other nodes. It follows live events, or is paused and scrolled
- * back.
+ * The sequence of events between actors and with other nodes. It follows live events, or is paused and
+ * scrolled back.
  */
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { addressOf } from '../app/route.ts';
@@ -44,7 +44,8 @@ export function SequenceView() {
   if (height > 0) top.current = Math.max(0, wantedTop, at - fit + 1);
   const visible = model.rows.slice(top.current, Math.min(count, top.current + fit));
   const picked = cursor.value === null ? null : (model.rows[at] ?? null);
-  // Only the lifelines of the visible rows are drawn. While the view follows live events, those that it has drawn keep their places.
+  // Only the lifelines of the visible rows are drawn. While the view follows live events, those that it has
+  // drawn keep their places.
   const used = useMemo(() => new Set<string>(), [timeline, wanted, fit, cursor.value]);
   for (const { kind, from, to } of visible.flatMap((row) => [row, ...row.copies]))
     if (kind !== 'lost') used.add(from).add(to);

@@ -1,6 +1,7 @@
 /**
- * Derives the transitions of a step from its event and the states before and after it, by the machine's definition.
- * When several transitions fit, it returns all of them, because a trace does not contain the results of guards.
+ * Derives the transitions of a step from its event and the states before and after it, by the machine's
+ * definition. When several transitions fit, it returns all of them, because a trace does not contain the
+ * results of guards.
  */
 import type { PageChart, PageTransition } from '../../charts/index.ts';
 import type { StateValue, TransitionTaken } from '../../contract.ts';
@@ -43,7 +44,8 @@ export function transitionsTaken(
 }
 
 /**
- * The shortest chains that start with one of `first`, continue with automatic transitions and reach one of `goals`.
+ * The shortest chains that start with one of `first`, continue with automatic transitions and reach one of
+ * `goals`.
  */
 function chainsTo(
   goals: ReadonlySet<string>,

@@ -1,4 +1,7 @@
-/** Opening a simulation's trace: a file that is chosen or dropped on the view, or the one the server was started with. */
+/**
+ * Opening a simulation's trace: a file that is chosen or dropped on the view, or the one the server was
+ * started with.
+ */
 import { signal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
 import { decodeText } from '../../../support/text/index.ts';
@@ -82,7 +85,10 @@ async function openTrace(text: string, title: string, isNew: boolean): Promise<v
   notify(`${title}: ${read.lines - read.skipped} events of ${read.nodes.length} nodes.${skipped}`);
 }
 
-/** Opens the file that this tab showed before a reload. Without one, it opens the server's trace in mode `trace`. */
+/**
+ * Opens the file that this tab showed before a reload. Without one, it opens the server's trace in mode
+ * `trace`.
+ */
 export async function openFirstTrace(): Promise<void> {
   if (!timeline.value.isLive) return;
   const kept = await keptTrace();

@@ -1,4 +1,7 @@
-/** Says when a user's rule failed, as the plan of the simulation counts time, and leads to the version that the rule saw. */
+/**
+ * Says when a user's rule failed, as the plan of the simulation counts time, and leads to the version that
+ * the rule saw.
+ */
 import type { Timeline } from '../data/timeline.ts';
 import { firstStoreOf } from './read-trace.ts';
 import { filter, lookAt } from './selection.ts';

@@ -1,4 +1,7 @@
-/** Finds the member that is to be a standby. Members that are up to date are offered, because one that is off could not take over. */
+/**
+ * Finds the member that is to be a standby. Members that are up to date are offered, because one that is off
+ * could not take over.
+ */
 
 import { useState } from 'preact/hooks';
 import { findCharactersMax } from '../../contract.ts';

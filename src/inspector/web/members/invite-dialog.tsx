@@ -66,7 +66,8 @@ export function InvitationDialog({ member }: { readonly member: Member }) {
   const [invited, setInvited] = useState<Invited | null>(null);
   const [refusal, setRefusal] = useState<OperatorRefusal | null>(null);
   useEffect(() => {
-    // For a key that is no member any more, this method would publish a new invite. Expecting a version that is long gone prevents that.
+    // For a key that is no member any more, this method would publish a new invite. Expecting a version that
+    // is long gone prevents that.
     void request('/grove/invite', { fingerprint, expect_seq: 1 }).then((answer) => {
       if (answer.ok) return setInvited(answer.value);
       const { current_seq, field } = answer.refusal.details ?? {};

@@ -1,4 +1,7 @@
-/** The field for a member's label. If another member has that label, the operator confirms that the other machine is to be removed. */
+/**
+ * The field for a member's label. If another member has that label, the operator confirms that the other
+ * machine is to be removed.
+ */
 import { useState } from 'preact/hooks';
 import { shortFingerprint } from '../../../node/protocol/index.ts';
 import { plainFingerprint, plainLabel } from '../../../support/text/index.ts';

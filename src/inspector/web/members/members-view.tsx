@@ -1,4 +1,7 @@
-/** The members, a screenful at a time: the node searches, counts and sorts them, and the address keeps what is asked for. */
+/**
+ * The members, a screenful at a time: the node searches, counts and sorts them, and the address keeps what is
+ * asked for.
+ */
 import { Opens } from '../parts/opens.tsx';
 import '../styles/members.css';
 import { useState } from 'preact/hooks';

@@ -1,4 +1,7 @@
-/** The head of the list of members: chooses many at once, also beyond the rows on the screen, and changes their groups. */
+/**
+ * The head of the list of members: chooses many at once, also beyond the rows on the screen, and changes
+ * their groups.
+ */
 
 import { useEffect, useState } from 'preact/hooks';
 import type { MemberRow, MembersPage, MembersWanted } from '../../contract.ts';

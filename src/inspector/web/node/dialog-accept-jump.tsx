@@ -1,4 +1,6 @@
-/** The dialog for accepting a parked version whose number is far ahead. The operator has to type the number. */
+/**
+ * The dialog for accepting a parked version whose number is far ahead. The operator has to type the number.
+ */
 import { useState } from 'preact/hooks';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { Field } from '../parts/field.tsx';

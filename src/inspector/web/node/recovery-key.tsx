@@ -54,8 +54,8 @@ export function RecoveryKeyField({ value, change }: Pick<FieldProps, 'value' | '
 }
 
 /**
- * The key's word alone, which fits a field of one line; text without a key stays as typed, so that the node can refuse
- * it with a reason.
+ * The key's word alone, which fits a field of one line; text without a key stays as typed, so that the node
+ * can refuse it with a reason.
  */
 function keyWordIn(text: string): string {
   return (

@@ -1,4 +1,7 @@
-/** A failure, once for all members with its cause. The output is asked for apart, because the role `read` does not get it. */
+/**
+ * A failure, once for all members with its cause. The output is asked for apart, because the role `read` does
+ * not get it.
+ */
 import { useState } from 'preact/hooks';
 import { ctlStep } from '../../../node/protocol/index.ts';
 import type { MemberName, SharedFailure } from '../../contract.ts';

@@ -1,4 +1,6 @@
-/** The first view: how the grove stands, what needs an operator, which releases run, and the newest versions. */
+/**
+ * The first view: how the grove stands, what needs an operator, which releases run, and the newest versions.
+ */
 
 import { untoldProblems } from '../../../support/text/index.ts';
 import type { GroveStanding } from '../../contract.ts';

@@ -1,4 +1,7 @@
-/** A param has one kind on all levels. So a new secret needs the param's plain values on other levels sealed in the same version. */
+/**
+ * A param has one kind on all levels. So a new secret needs the param's plain values on other levels sealed
+ * in the same version.
+ */
 import { someOf } from '../../../node/protocol/index.ts';
 import { Tick } from '../parts/tick.tsx';
 import { isSecret, kindFor, type TypedValue } from './typed-value.ts';

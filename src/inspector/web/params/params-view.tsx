@@ -139,7 +139,10 @@ function WhichLevel({ levels }: { readonly levels: readonly Level[] | null }) {
   );
 }
 
-/** Narrows the list to the values that one member or group has. The names are loaded when the field is first used. */
+/**
+ * Narrows the list to the values that one member or group has. The names are loaded when the field is first
+ * used.
+ */
 function ValuesOf({ on }: { readonly on: string }) {
   const id = useId();
   const [isUsed, use] = useState(false);

@@ -54,7 +54,8 @@ export function SetDialog({ name: given = '', level = {} }: Partial<Pick<TypedVa
   const hasReaders = isSecret(typed) && isForAll;
   // A choice of readers is a choice of a secret, which another name must not turn into plain text.
   const setReaders = (next: Readers) => change({ chosen: next, isKindChosen: true });
-  // Until the operator chooses, the request names no readers, and the leader keeps those that the secret has by then.
+  // Until the operator chooses, the request names no readers, and the leader keeps those that the secret has
+  // by then.
   const keepsReaders = present !== undefined && isSecret(present);
   // Otherwise the operator has to choose in a grove with groups, and for a secret that only some levels have.
   const mustChoose = valuesNamed(name).some(isSecret) || (groupsQuery.value.value ?? []).length > 0;

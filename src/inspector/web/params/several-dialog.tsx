@@ -75,7 +75,10 @@ export function SeveralDialog() {
   );
 }
 
-/** Whether a row has any input. The browser requires the other fields of such a row before it submits the form. */
+/**
+ * Whether a row has any input. The browser requires the other fields of such a row before it submits the
+ * form.
+ */
 function isFilled({ name, value, isUnset, isEmptyMeant }: Row): boolean {
   return name.trim() !== '' || value !== '' || isUnset || isEmptyMeant;
 }

@@ -136,7 +136,10 @@ export function awaitsMembers({ member }: Level): boolean {
   return member?.fingerprint === '' && membersQuery.value.value === null;
 }
 
-/** Only a fingerprint is sent. The node would take a group's name too, and give a member's secret to that whole group. */
+/**
+ * Only a fingerprint is sent. The node would take a group's name too, and give a member's secret to that
+ * whole group.
+ */
 function MemberField({ level, change }: LevelProps) {
   const loaded = membersQuery.value.value;
   const members = loaded ?? [];

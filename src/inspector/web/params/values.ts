@@ -34,7 +34,10 @@ export function valueOn(name: string, level: Level): Value | undefined {
   return valuesNamed(name).find((value) => value.tried !== true && levelKey(value) === levelKey(level));
 }
 
-/** The groups and members that a text finds, as in the view Members. A whole name finds only its owner. Null until they are loaded. */
+/**
+ * The groups and members that a text finds, as in the view Members. A whole name finds only its owner. Null
+ * until they are loaded.
+ */
 export function levelsFound(text: string): readonly Level[] | null {
   const groups = groupsQuery.value.value;
   const members = membersQuery.value.value;

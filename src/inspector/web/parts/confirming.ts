@@ -1,6 +1,6 @@
 /**
- * Keeps a second click from confirming what the first one was refused for. A refusal makes a dialog grow and scroll, so its buttons
- * could appear anywhere, also where the pointer rests.
+ * Keeps a second click from confirming what the first one was refused for. A refusal makes a dialog grow and
+ * scroll, so its buttons could appear anywhere, also where the pointer rests.
  */
 import { useRef } from 'preact/hooks';
 
@@ -15,8 +15,9 @@ const clearance = 12;
 const gapMax = 480;
 
 /**
- * The `ref` of a new part of a form. It scrolls the part into sight, because a dialog's own buttons would cover it at the end of a long form.
- * A gap below the part lifts its buttons away from where the pointer was then, also when a new preview moves them later.
+ * The `ref` of a new part of a form. It scrolls the part into sight, because a dialog's own buttons would
+ * cover it at the end of a long form. A gap below the part lifts its buttons away from where the pointer was
+ * then, also when a new preview moves them later.
  */
 export function useClearOfPointer(): (part: HTMLElement | null) => void {
   const rested = useRef<typeof pointer | null>(null);

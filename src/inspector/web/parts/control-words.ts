@@ -1,4 +1,7 @@
-/** The node advises commands and options of the command line. The names of the page's views, and in a dialog of its controls, take their place. */
+/**
+ * The node advises commands and options of the command line. The names of the page's views, and in a dialog
+ * of its controls, take their place.
+ */
 import { createContext } from 'preact';
 
 export const InDialog = createContext(false);
@@ -22,7 +25,10 @@ const controls: { readonly [option: string]: string } = {
   '--try-on': '“Try first on…”',
 };
 
-/** The view or button that replaces each command. `…` stands for the name of an app or a param, and for what follows it. */
+/**
+ * The view or button that replaces each command. `…` stands for the name of an app or a param, and for what
+ * follows it.
+ */
 const views: { readonly [command: string]: string } = {
   'apps fleet': '“Apps”',
   'apps fleet …': '“Apps”',
@@ -56,7 +62,10 @@ const views: { readonly [command: string]: string } = {
   'unset …': '“Unset…” in “Params”',
 };
 
-/** A value in quotes is matched too, so that it stays. So does a command for another machine, which “on” or “there” follows. */
+/**
+ * A value in quotes is matched too, so that it stays. So does a command for another machine, which “on” or
+ * “there” follows.
+ */
 const listing =
   /“[^”]*”|(?<!\S)(run )?`(?:seedling-ctl )?([^`]+)`(?! on | there)(?: and `members`| or `join`)?/g;
 

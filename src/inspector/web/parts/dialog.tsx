@@ -1,7 +1,7 @@
 /**
- * The browser's own modal dialog: it keeps the keyboard inside, closes on Escape and gives the focus back. The focus
- * begins in the first input field. Enter would send the form from there, so a dialog that removes something or
- * opens with a preview begins on its first button, Cancel. So does a dialog without fields.
+ * The browser's own modal dialog: it keeps the keyboard inside, closes on Escape and gives the focus back.
+ * The focus begins in the first input field. Enter would send the form from there, so a dialog that removes
+ * something or opens with a preview begins on its first button, Cancel. So does a dialog without fields.
  */
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { closeDialog } from '../grove/dialog-state.ts';
@@ -28,8 +28,8 @@ export function Dialog({ title, children }: Pick<ViewProps, 'title' | 'children'
     first?.focus();
     if (first instanceof HTMLInputElement) first.select();
     return () => {
-      // The browser gives the focus back when a dialog is closed, and not when it is only removed from the page. Its event
-      // comes later, when another dialog may be open.
+      // The browser gives the focus back when a dialog is closed, and not when it is only removed from the
+      // page. Its event comes later, when another dialog may be open.
       isGone.current = true;
       dialog?.close();
     };

@@ -1,4 +1,7 @@
-/** Files that are dropped on the page while a dialog asks for one. A browser would leave the page and show the file instead. */
+/**
+ * Files that are dropped on the page while a dialog asks for one. A browser would leave the page and show the
+ * file instead.
+ */
 import { useLayoutEffect } from 'preact/hooks';
 
 /** `take` gets each file that is dropped anywhere, until the component is gone. */

@@ -1,4 +1,7 @@
-/** The text of a file: typed, pasted, chosen or dropped on the page. A form with a refused file cannot be sent. */
+/**
+ * The text of a file: typed, pasted, chosen or dropped on the page. A form with a refused file cannot be
+ * sent.
+ */
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { decodeText } from '../../../support/text/index.ts';
 import { Field } from './field.tsx';

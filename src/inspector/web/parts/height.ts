@@ -1,7 +1,10 @@
 /** For the boxes that are fixed to the foot of the window. */
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
-/** Tells the style sheets in `property` how much of the window an element covers, so that no control stays under it. */
+/**
+ * Tells the style sheets in `property` how much of the window an element covers, so that no control stays
+ * under it.
+ */
 export function useHeight<Box extends HTMLElement>(property: string) {
   const element = useRef<Box>(null);
   useLayoutEffect(() => {

@@ -1,4 +1,7 @@
-/** Line icons of one family, drawn on a grid of 16. Decoration: the control that holds one has a name of its own. */
+/**
+ * Line icons of one family, drawn on a grid of 16. Decoration: the control that holds one has a name of its
+ * own.
+ */
 
 const shapes = {
   check: 'M3 8.500l3.200 3.200L13 5',

@@ -1,4 +1,7 @@
-/** Shows the answer of a query once it is there. While the answer loads the view says so, and an answer that could not be refreshed has its age. */
+/**
+ * Shows the answer of a query once it is there. While the answer loads the view says so, and an answer that
+ * could not be refreshed has its age.
+ */
 import type { ComponentChildren } from 'preact';
 import { useRef } from 'preact/hooks';
 import { type Query, type Reading, silentSince } from '../data/query.ts';

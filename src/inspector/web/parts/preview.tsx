@@ -1,4 +1,7 @@
-/** What a form would do. It takes the focus when it appears, so that it is in sight and is read out before the form is sent. */
+/**
+ * What a form would do. It takes the focus when it appears, so that it is in sight and is read out before the
+ * form is sent.
+ */
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 

@@ -1,4 +1,7 @@
-/** The node's messages as the page shows them: they begin in lower case, as on the command line, and quote commands in backticks. */
+/**
+ * The node's messages as the page shows them: they begin in lower case, as on the command line, and quote
+ * commands in backticks.
+ */
 import { useContext } from 'preact/hooks';
 import { InDialog, withControls, withViews } from './control-words.ts';
 
@@ -11,7 +14,10 @@ export function withFullStop(text: string): string {
   return /[.!?…]$/.test(text) ? text : `${text}.`;
 }
 
-/** The words with which messages begin. Any other first word is a name, such as `db-password`, and keeps its case. */
+/**
+ * The words with which messages begin. Any other first word is a name, such as `db-password`, and keeps its
+ * case.
+ */
 const openingWords = `a after all an another both cannot could each every give if it its more neither new no nobody none not nothing one only
   other several some that the there these this those too when with without accepting joining leaving pruning publishing undid`;
 const opening = new RegExp(`^(?:(?:${openingWords.split(/\s+/).join('|')}) |(?:version|trial) \\d)`);
@@ -27,7 +33,9 @@ export function capitalised(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** Whole words between backticks. Any other backtick belongs to a label or to a value in quotes, and stays. */
+/**
+ * Whole words between backticks. Any other backtick belongs to a label or to a value in quotes, and stays.
+ */
 const command = /(?<![\p{L}\p{N}])`(?<!“[^”]*)([^`]+)`(?![\p{L}\p{N}])/u;
 
 /** Text and commands in turns, text first. The backticks only choose the font. */

@@ -1,7 +1,7 @@
 /**
- * The one editor for values, of the grove and of apps: the present value in an area that keeps line ends, whether it is new or changes
- * something, what differs, and a warning when it looks like a secret. A secret is masked while it is typed, and the present one is not
- * known to the page.
+ * The one editor for values, of the grove and of apps: the present value in an area that keeps line ends,
+ * whether it is new or changes something, what differs, and a warning when it looks like a secret. A secret
+ * is masked while it is typed, and the present one is not known to the page.
  */
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { secretIn, withoutByteOrderMark } from '../../../support/text/index.ts';
@@ -75,7 +75,10 @@ export function SecretEditor({ label, value, change, hint }: SecretEditorProps) 
   );
 }
 
-/** The text of the area. A byte order mark that was pasted before it is taken out of the area too, and the cursor stays in its place. */
+/**
+ * The text of the area. A byte order mark that was pasted before it is taken out of the area too, and the
+ * cursor stays in its place.
+ */
 function typedIn(area: HTMLTextAreaElement): string {
   const text = withoutByteOrderMark(area.value);
   if (text !== area.value) area.setRangeText('', 0, area.value.length - text.length, 'preserve');

@@ -1,7 +1,7 @@
 /**
- * Encrypts secret values at rest: AES-256-GCM with a key in `apps.key` of the data directory, created with the first
- * secret. A sealed text is `s1.KEY.NONCE.DATA` in base64url: the version, the start of the key's hash (to
- * distinguish a wrong key from damage), a random nonce, and ciphertext with tag.
+ * Encrypts secret values at rest: AES-256-GCM with a key in `apps.key` of the data directory, created with
+ * the first secret. A sealed text is `s1.KEY.NONCE.DATA` in base64url: the version, the start of the key's
+ * hash (to distinguish a wrong key from damage), a random nonce, and ciphertext with tag.
  */
 import { createCipheriv, createDecipheriv, createHash, type DecipherGCM, randomBytes } from 'node:crypto';
 import { closeSync, constants, fstatSync, lstatSync, openSync, readFileSync, renameSync } from 'node:fs';
@@ -104,7 +104,10 @@ function fromText(text: string): Buffer {
   return Buffer.from(text, 'base64url');
 }
 
-/** Null when there is none, or only a damaged file. Read each time: a key that was replaced or opened to others is noticed at once. */
+/**
+ * Null when there is none, or only a damaged file. Read each time: a key that was replaced or opened to
+ * others is noticed at once.
+ */
 function readKey(path: string): KeyResult {
   let descriptor: number;
   try {

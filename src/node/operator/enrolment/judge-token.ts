@@ -31,8 +31,8 @@ export function opensGate(use: TokenUse, now: number): boolean {
 
 // g[impl enrolment.end] g[impl enrolment.once]
 /**
- * The reason for refusing this machine; null when it may come. A machine whose use was counted before it was published needs no
- * second one.
+ * The reason for refusing this machine; null when it may come. A machine whose use was counted before it was
+ * published needs no second one.
  */
 export function refusalOfToken(use: TokenUse, fingerprint: string, now: number): Refusal | null {
   const earlier = use.enrolments.find((enrolment) => enrolment.fingerprint === fingerprint);

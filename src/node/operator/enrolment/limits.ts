@@ -11,7 +11,10 @@ export const enrolmentLimits = {
   /** A stranger's connection without a whole request is closed after this time. */
   requestDeadlineMs: 5_000,
   answerDeadlineMs: 10_000,
-  /** A connection is closed after this time, so that a stranger cannot keep one of the places. Longer than a leader waits after its start. */
+  /**
+   * A connection is closed after this time, so that a stranger cannot keep one of the places. Longer than a
+   * leader waits after its start.
+   */
   connectionMsMax: 60_000,
   /** After a token expired or was used up, strangers are let in for this long, to be told so. */
   explainMs: 7 * 86_400_000,
@@ -20,7 +23,10 @@ export const enrolmentLimits = {
   hostCharactersMax: 64,
   /** Requests that the leader takes from one member in a minute. */
   passedPerMinuteMax: 240,
-  /** A member waits this long for the leader's answer: longer than a leader waits after its start, shorter than a connection lasts. */
+  /**
+   * A member waits this long for the leader's answer: longer than a leader waits after its start, shorter
+   * than a connection lasts.
+   */
   passedAnswerMsMax: 45_000,
   /** Refused machines that the leader lists: those that showed one of its tokens, and all others. */
   refusedWithTokenMax: 256,

@@ -1,4 +1,7 @@
-/** The leader's side of enrolments that members pass on: tells its peers how long a token is valid, and answers sealed requests. */
+/**
+ * The leader's side of enrolments that members pass on: tells its peers how long a token is valid, and
+ * answers sealed requests.
+ */
 import type { EnrolmentLines, EnrolmentPeer } from '../../ports/enrolment-lines.ts';
 import type { Signer } from '../../ports/signer.ts';
 import {
@@ -77,7 +80,10 @@ export function takePassedEnrolments(options: LeaderOptions) {
     peer.send({ type: 'enrolment', step: 'answer', id, ...signed });
     if (outcome.ok) withdrawSpentOffer();
   }
-  /** After the step of the actors in which the link is greeted or the line is read: the enrolment service asks the actors. */
+  /**
+   * After the step of the actors in which the link is greeted or the line is read: the enrolment service asks
+   * the actors.
+   */
   function afterStep(work: () => void | Promise<void>): void {
     Promise.resolve()
       .then(() => (isClosed ? undefined : work()))

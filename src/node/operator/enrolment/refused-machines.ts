@@ -1,8 +1,10 @@
 /**
- * The machines that asked the leader to enrol and were refused, so that an operator can invite one that nobody can log in to.
+ * The machines that asked the leader to enrol and were refused, so that an operator can invite one that
+ * nobody can log in to.
  *
- * Anybody who reaches the port can ask with ever new keys. So machines that showed a token of this leader have a list of their own,
- * from which no stranger can push them out. Nothing is stored: a refused machine asks again within minutes.
+ * Anybody who reaches the port can ask with ever new keys. So machines that showed a token of this leader
+ * have a list of their own, from which no stranger can push them out. Nothing is stored: a refused machine
+ * asks again within minutes.
  */
 import { formatTimestamp } from '../../protocol/index.ts';
 import type { RefusedMachine } from '../results.ts';

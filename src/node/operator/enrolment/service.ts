@@ -1,6 +1,6 @@
 /**
- * The leader's side of enrolment: makes tokens, keeps their hashes, and publishes the machines that come with one as members, several
- * in one payload.
+ * The leader's side of enrolment: makes tokens, keeps their hashes, and publishes the machines that come with
+ * one as members, several in one payload.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -63,7 +63,10 @@ export interface EnrolmentControl {
 export interface EnrolmentServiceOptions {
   readonly store: EnrolmentStore;
   readonly control: EnrolmentControl;
-  /** Calls `done` once, when the change is published or refused. No promise, because the simulation runs without the event loop. */
+  /**
+   * Calls `done` once, when the change is published or refused. No promise, because the simulation runs
+   * without the event loop.
+   */
   publish(
     change: Change & { readonly kind: 'enrol' },
     actor: RequestActor,
@@ -135,7 +138,10 @@ export class EnrolmentService {
   }
 
   // g[impl enrolment.gate]
-  /** Whether this key passes the trust gate. A member does, because the answer to its first request may have been lost. */
+  /**
+   * Whether this key passes the trust gate. A member does, because the answer to its first request may have
+   * been lost.
+   */
   admits(fingerprint: string): boolean {
     const nowMs = this.#options.now();
     const activeTokens = this.#ends.tokens().filter(({ withdrawnAt }) => withdrawnAt === null);
@@ -170,7 +176,10 @@ export class EnrolmentService {
     return this.#refused.keyOf(fingerprint);
   }
 
-  /** Whether the store holds any token, also one that ended. Without tokens the node does not offer the protocol. */
+  /**
+   * Whether the store holds any token, also one that ended. Without tokens the node does not offer the
+   * protocol.
+   */
   get hasTokens(): boolean {
     return this.#options.store.tokens().length > 0;
   }
@@ -270,8 +279,8 @@ export class EnrolmentService {
   }
 
   /**
-   * Makes the machine with this proved key a member if the secret is that of a valid token. A member gets its invite with any
-   * secret. Throws when the store fails.
+   * Makes the machine with this proved key a member if the secret is that of a valid token. A member gets its
+   * invite with any secret. Throws when the store fails.
    */
   enrol(secret: string, machine: EnrollingMachine, answer: Applicant['answer']): void {
     const { store, now } = this.#options;
@@ -366,7 +375,8 @@ export class EnrolmentService {
     const actor = { kind: 'token', id, display: `enrolment token ${id}` };
     const change = { kind: 'enrol' as const, newcomers, ...(message === null ? {} : { message }) };
     this.#options.publish(change, actor, (outcome) => {
-      // A change that came first may have made the groups conflict, and then nobody was added. Each new try has fewer groups.
+      // A change that came first may have made the groups conflict, and then nobody was added. Each new try
+      // has fewer groups.
       const fitting = this.#groupsFor(token);
       const isLeftOut = () => applicants.every(({ fingerprint }) => this.#labelOf(fingerprint) === undefined);
       if (outcome.ok && fitting.joined.length < joined.length && isLeftOut())

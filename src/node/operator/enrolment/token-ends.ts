@@ -1,7 +1,7 @@
 /**
- * Keeps the end of each token right when the wall clock is stepped. A token of this run lasts its duration, and its date follows
- * the clock. For a token of an earlier run only the date tells how long the node was off, so it ends at that date or when the
- * time that it had left is over, whichever is first.
+ * Keeps the end of each token right when the wall clock is stepped. A token of this run lasts its duration,
+ * and its date follows the clock. For a token of an earlier run only the date tells how long the node was
+ * off, so it ends at that date or when the time that it had left is over, whichever is first.
  */
 import type { EnrolmentStore, StoredToken } from '../../ports/enrolment-store.ts';
 import { formatTimestamp, parseTimestamp } from '../../protocol/index.ts';
@@ -25,7 +25,10 @@ interface Deadline {
 }
 
 const lookEveryMs = 60_000;
-/** The time left is stored this seldom, to spare the disk. A crash together with a wrong clock prolongs a token by as much. */
+/**
+ * The time left is stored this seldom, to spare the disk. A crash together with a wrong clock prolongs a
+ * token by as much.
+ */
 const noteEveryMs = 10 * 60_000;
 /** A smaller difference between the two clocks is no step. */
 const stepMsMin = 5_000;

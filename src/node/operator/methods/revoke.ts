@@ -50,7 +50,8 @@ export const revokeMethods = {
       const keys = found.value;
       const { leader_fp, seq, members } = current.value;
       const stranding = refuseStrandingAll(call.node, keys);
-      // On another node a recovery would take the grove over. The removal is refused there, with the leader's name.
+      // On another node a recovery would take the grove over. The removal is refused there, with the leader's
+      // name.
       const mayRecover =
         leader_fp === call.node.ownFingerprint && keys.every(({ fingerprint }) => fingerprint !== leader_fp);
       let { expect_seq } = options;

@@ -48,7 +48,10 @@ export const serverMethods = {
       return { ok: true, value: { ...whoAsked(actor), role, methods: allowed.map(([name]) => name) } };
     },
   }),
-  /** Opens a bidirectional stream with the feed of one page, one JSON object a line. `seedling-ctl page` uses it. */
+  /**
+   * Opens a bidirectional stream with the feed of one page, one JSON object a line. `seedling-ctl page` uses
+   * it.
+   */
   '/server/feed': method({
     role: 'read',
     result: result<Empty>(),
@@ -77,7 +80,10 @@ export const serverMethods = {
     }),
   }),
   // i[impl server.debug]
-  /** The node's internal state for a bug report, with its configuration and the waiting requests of other operators. */
+  /**
+   * The node's internal state for a bug report, with its configuration and the waiting requests of other
+   * operators.
+   */
   '/server/debug': method({
     role: 'admin',
     storesNothing: true,

@@ -75,7 +75,10 @@ export const successionMethods = {
       change(call, { kind: 'recovery-key', key }, options, numbered),
   }),
   // g[impl terms.key-before-grant]
-  /** The recovery key that `standby add` or `hand-over` left in this node's data directory, as 64 hex digits; null without one. */
+  /**
+   * The recovery key that `standby add` or `hand-over` left in this node's data directory, as 64 hex digits;
+   * null without one.
+   */
   '/grove/recovery-key/read': method({
     role: 'admin',
     result: result<{ readonly seed: string | null }>(),
@@ -106,7 +109,10 @@ export const successionMethods = {
     },
   }),
   // g[impl terms.key-place]
-  /** Says that the caller has the recovery key with this public half, which ends the problem `recovery-key-on-node` of a later leader. */
+  /**
+   * Says that the caller has the recovery key with this public half, which ends the problem
+   * `recovery-key-on-node` of a later leader.
+   */
   '/grove/recovery-key/confirm': method({
     role: 'admin',
     params: () => z.strictObject({ recovery_key: recoveryKeySchema }),
@@ -170,7 +176,9 @@ export const successionMethods = {
   }),
 };
 
-/** The base version of the recovery `seq`, and the content that it dropped. `before` is the replaced payload. */
+/**
+ * The base version of the recovery `seq`, and the content that it dropped. `before` is the replaced payload.
+ */
 async function describeRecovery(
   call: MethodCall,
   before: Payload,

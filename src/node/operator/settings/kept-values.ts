@@ -1,4 +1,6 @@
-/** Which members a value for the grove or a group reaches, and which keep a value of a narrower level. Pure. */
+/**
+ * Which members a value for the grove or a group reaches, and which keep a value of a narrower level. Pure.
+ */
 
 import { naturalOrder } from '../../../support/text/index.ts';
 import { ctlStep, isFingerprint, isSealed } from '../../protocol/index.ts';

@@ -97,7 +97,9 @@ export class Names {
   }
 }
 
-/** `exact` has the texts that can mean one member only. A label of hex digits may also begin a fingerprint. */
+/**
+ * `exact` has the texts that can mean one member only. A label of hex digits may also begin a fingerprint.
+ */
 const indexMembers = memoized((members: Payload['members']) => {
   const exact = new Map<string, string | null>();
   for (const { fp, label } of members) {

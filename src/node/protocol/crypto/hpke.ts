@@ -1,6 +1,7 @@
 /**
- * HPKE (RFC 9180) for one message in base mode: DHKEM(X25519, HKDF-SHA256), HKDF-SHA256, ChaCha20-Poly1305. The
- * curve, the cipher and the hash are the library's; its steps are the RFC's. A daemon puts a faster library behind `Sealing`.
+ * HPKE (RFC 9180) for one message in base mode: DHKEM(X25519, HKDF-SHA256), HKDF-SHA256, ChaCha20-Poly1305.
+ * The curve, the cipher and the hash are the library's; its steps are the RFC's. A daemon puts a faster
+ * library behind `Sealing`.
  */
 
 import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
@@ -72,8 +73,8 @@ export function pureSealing(ephemeral: () => Uint8Array): Sealing {
 }
 
 /**
- * The ephemeral public key and the ciphertext. `sealing`: a library, or 32 fresh random bytes for the one here. Null for a key
- * of small order.
+ * The ephemeral public key and the ciphertext. `sealing`: a library, or 32 fresh random bytes for the one
+ * here. Null for a key of small order.
  */
 export function hpkeSeal(
   recipient: Uint8Array,
@@ -89,7 +90,10 @@ export function hpkeSeal(
   return concatBytes(sent, chacha20poly1305(key, nonce, aad).encrypt(message));
 }
 
-/** Null when the message was altered or is for another key. `recipient`: the public key that belongs to `agree`. */
+/**
+ * Null when the message was altered or is for another key. `recipient`: the public key that belongs to
+ * `agree`.
+ */
 export function hpkeOpen(
   recipient: Uint8Array,
   sealed: Uint8Array,

@@ -16,7 +16,10 @@ export type SignatureRefusal = 'malformed' | 'unreduced' | 'small_order';
 const spkiPrefix = decodeHex('302a300506032b6570032100');
 const spkiBytes = 44;
 
-/** 2^255 - 19, the field's prime, and the order of the base point: little-endian, as keys and signatures write numbers. */
+/**
+ * 2^255 - 19, the field's prime, and the order of the base point: little-endian, as keys and signatures write
+ * numbers.
+ */
 const fieldPrime = 'edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f';
 const groupOrder = 'edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010';
 

@@ -1,6 +1,6 @@
 /**
- * A seeded random generator with a plain JSON state. A seed gives the same numbers on every machine. For choices and
- * jitter, never for keys. (sfc32, by Chris Doty-Humphrey.)
+ * A seeded random generator with a plain JSON state. A seed gives the same numbers on every machine. For
+ * choices and jitter, never for keys. (sfc32, by Chris Doty-Humphrey.)
  */
 import { assert } from '../assert.ts';
 

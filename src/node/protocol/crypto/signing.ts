@@ -1,6 +1,6 @@
 /**
- * Builds the bytes to hash and sign: a domain, a zero byte, and the canonical bytes. A signature made for one domain
- * is invalid in another.
+ * Builds the bytes to hash and sign: a domain, a zero byte, and the canonical bytes. A signature made for one
+ * domain is invalid in another.
  */
 import { joinBytes, utf8Bytes } from '../encoding/bytes.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
@@ -65,7 +65,10 @@ export function signedBytes(domain: SignatureDomain, canonical: Uint8Array): Uin
   return joinBytes([prefix, canonical]);
 }
 
-/** The store asks for the hash of the payload that was just verified or signed. Canonical bytes are never changed. */
+/**
+ * The store asks for the hash of the payload that was just verified or signed. Canonical bytes are never
+ * changed.
+ */
 let latest: PayloadDigest | null = null;
 
 // g[impl payload.hash]
@@ -108,7 +111,9 @@ export function signPayload(
   return { signed: { payload, signature, leader_key: signer.publicKey }, digest };
 }
 
-/** Whether the signature is the key's over the digested payload. Who the key belongs to is judged elsewhere. */
+/**
+ * Whether the signature is the key's over the digested payload. Who the key belongs to is judged elsewhere.
+ */
 export function verifyDigest(
   digest: PayloadDigest,
   signature: string,

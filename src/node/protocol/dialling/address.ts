@@ -1,7 +1,7 @@
 /**
- * Network addresses as peers write them: an IP literal and a port, `192.0.2.7:7891` or `[2001:db8::7]:7891`. Names
- * are never resolved. Every address has one canonical text (RFC 5952 for IPv6, IPv4-mapped ones as IPv4), so equal
- * addresses compare equal as text.
+ * Network addresses as peers write them: an IP literal and a port, `192.0.2.7:7891` or `[2001:db8::7]:7891`.
+ * Names are never resolved. Every address has one canonical text (RFC 5952 for IPv6, IPv4-mapped ones as
+ * IPv4), so equal addresses compare equal as text.
  */
 import { addressBytesMax } from '../limits.ts';
 
@@ -26,8 +26,8 @@ export interface Address {
 
 // g[impl dial.literals]
 /**
- * Reads `ip:port` or `[ip]:port`; null for any other text. `portMin: 0` also accepts port 0, which means any free
- * port.
+ * Reads `ip:port` or `[ip]:port`; null for any other text. `portMin: 0` also accepts port 0, which means any
+ * free port.
  */
 export function parseAddress(text: string, portMin = 1): Address | null {
   if (text.length > addressBytesMax) return null;
@@ -58,7 +58,10 @@ function fromIpv4(octets: readonly number[] | null, port: number, text?: string)
   return octets === null ? null : { family: 4, ip: text ?? octets.join('.'), port, kind: ipv4Kind(octets) };
 }
 
-/** The URL standard writes the text of RFC 5952: lowercase, no leading zeros, the first longest run of two or more zero groups as `::`. */
+/**
+ * The URL standard writes the text of RFC 5952: lowercase, no leading zeros, the first longest run of two or
+ * more zero groups as `::`.
+ */
 function fromIpv6(text: string, port: number): Address | null {
   let ip: string;
   try {

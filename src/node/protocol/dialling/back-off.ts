@@ -1,4 +1,7 @@
-/** How long to leave a peer alone after failures, and how long a round lasts. Random, so that nodes do not march in step. */
+/**
+ * How long to leave a peer alone after failures, and how long a round lasts. Random, so that nodes do not
+ * march in step.
+ */
 import { backOffMs } from '../back-off.ts';
 import { type Drawn, jitter, nextFloat, type RandomState } from '../crypto/random.ts';
 
@@ -15,7 +18,10 @@ export interface DialTimings {
 const roundJitter = 0.2;
 
 // g[impl dial.back-off]
-/** After `failures` in a row (1 or more): between half of and all of the base doubled each time, up to the maximum. */
+/**
+ * After `failures` in a row (1 or more): between half of and all of the base doubled each time, up to the
+ * maximum.
+ */
 export function restDelay(failures: number, timings: DialTimings, random: RandomState): Drawn<number> {
   const longest = backOffMs(timings.restBaseMs, Math.max(failures, 1) - 1, timings.restMaxMs);
   const [share, next] = nextFloat(random);

@@ -1,7 +1,7 @@
 /**
- * The address book: what a node knows about reaching each member. Rows are plain JSON and never changed in place. The
- * addresses of a row stand in the order they are dialled in: configured, then proven ones (the latest proof first),
- * then hints (the newest first).
+ * The address book: what a node knows about reaching each member. Rows are plain JSON and never changed in
+ * place. The addresses of a row stand in the order they are dialled in: configured, then proven ones (the
+ * latest proof first), then hints (the newest first).
  */
 
 import { namesPerPeerMax } from '../limits.ts';
@@ -19,13 +19,17 @@ import { normalisePeerAddress, parseNamedAddress } from './named-address.ts';
 type AddressSource = 'configured' | 'verified' | 'hint';
 
 /**
- * Whether an address can be dialled. `dialled`: a dial of this node reached the member there. `marked`: a hint says that
- * a dial did. `source`: it is known only as the source of an inbound link, and may be the mapping of a NAT.
+ * Whether an address can be dialled. `dialled`: a dial of this node reached the member there. `marked`: a
+ * hint says that a dial did. `source`: it is known only as the source of an inbound link, and may be the
+ * mapping of a NAT.
  */
 type AddressReach = 'dialled' | 'marked' | 'source';
 
 export interface KnownAddress {
-  /** Canonical text, `ip:port` or `[ip]:port`; one that is configured or that the peer advertises may be `name:port`. */
+  /**
+   * Canonical text, `ip:port` or `[ip]:port`; one that is configured or that the peer advertises may be
+   * `name:port`.
+   */
   readonly address: string;
   readonly source: AddressSource;
   /** True once a handshake there showed the right fingerprint. */
@@ -37,8 +41,8 @@ export interface KnownAddress {
 }
 
 /**
- * `dialling`: an attempt is running. `settling`: the handshake is done and the peer has not accepted the link yet.
- * `resting`: the back-off after a failure.
+ * `dialling`: an attempt is running. `settling`: the handshake is done and the peer has not accepted the link
+ * yet. `resting`: the back-off after a failure.
  */
 type DialPhase = 'idle' | 'dialling' | 'settling' | 'resting';
 
@@ -152,8 +156,8 @@ export function proveAddress(
 
 // g[impl dial.reach]
 /**
- * A dial to the source of a recent link passes that link's NAT mapping, and so proves nothing about other dials. A probe comes
- * from a new port, which no mapping lets in.
+ * A dial to the source of a recent link passes that link's NAT mapping, and so proves nothing about other
+ * dials. A probe comes from a new port, which no mapping lets in.
  */
 function reachAfter(
   earlier: KnownAddress | undefined,
@@ -166,8 +170,8 @@ function reachAfter(
 
 // g[impl hint.marks]
 /**
- * Updates the `reach` of known addresses from a hint. An address that the member names itself is no NAT mapping, and a proven one
- * that it leaves out may be one. Returns `known` itself when nothing changes.
+ * Updates the `reach` of known addresses from a hint. An address that the member names itself is no NAT
+ * mapping, and a proven one that it leaves out may be one. Returns `known` itself when nothing changes.
  */
 export function markAddresses(
   known: readonly KnownAddress[],
@@ -207,7 +211,10 @@ export function isMarkShared(row: Pick<BookRow, 'addresses'> | undefined): boole
   );
 }
 
-/** The member has answered a dial, an operator gave its address, or a link came from an address that no NAT changed. */
+/**
+ * The member has answered a dial, an operator gave its address, or a link came from an address that no NAT
+ * changed.
+ */
 export function mayAnswer(row: Pick<SavedRow, 'addresses'> | undefined): boolean {
   const isLikely = ({ source, reach }: SavedRow['addresses'][number]) =>
     source !== 'hint' && reach !== 'source';
@@ -216,8 +223,8 @@ export function mayAnswer(row: Pick<SavedRow, 'addresses'> | undefined): boolean
 
 // g[impl hint.sources]
 /**
- * Takes hints in: the peer's own word about itself replaces what others said; anybody else may hold two of its four
- * places. Known addresses stay what they are.
+ * Takes hints in: the peer's own word about itself replaces what others said; anybody else may hold two of
+ * its four places. Known addresses stay what they are.
  */
 export function addHints(
   known: readonly KnownAddress[],
@@ -253,7 +260,10 @@ export function forgetAddresses(
   return known.filter((candidate) => isLasting(candidate) || !wrong.includes(candidate.address));
 }
 
-/** The address has worked, for this node or for a peer, or an operator gave it, as every name. No answer from it makes a node forget it. */
+/**
+ * The address has worked, for this node or for a peer, or an operator gave it, as every name. No answer from
+ * it makes a node forget it.
+ */
 export function isLasting(known: KnownAddress): boolean {
   return known.source !== 'hint' || known.reach === 'marked' || isNamed(known);
 }
@@ -264,8 +274,8 @@ export function isNamed({ address }: Pick<KnownAddress, 'address'>): boolean {
 
 // g[impl dial.merge]
 /**
- * Takes in addresses from an operator or an invite, the newest word first: who says where a member is now may do so
- * because the earlier addresses are dead. A proven one stays what it is: on disk that is worth more.
+ * Takes in addresses from an operator or an invite, the newest word first: who says where a member is now may
+ * do so because the earlier addresses are dead. A proven one stays what it is: on disk that is worth more.
  */
 export function addConfigured(
   known: readonly KnownAddress[],
@@ -287,7 +297,9 @@ export function addConfigured(
 }
 
 // g[impl dial.bounds] g[impl hint.separate]
-/** Puts addresses in dialling order, each once, every kind within its own bound: none pushes another kind out. */
+/**
+ * Puts addresses in dialling order, each once, every kind within its own bound: none pushes another kind out.
+ */
 function arrange(known: readonly KnownAddress[]): readonly KnownAddress[] {
   if (known.length <= 1) return known;
   const seen = new Set<string>();

@@ -1,4 +1,7 @@
-/** Selects the addresses of members that a node sends to its peers: proven or first-hand ones only, its own first. */
+/**
+ * Selects the addresses of members that a node sends to its peers: proven or first-hand ones only, its own
+ * first.
+ */
 
 import { type Drawn, type RandomState, shuffle } from '../crypto/random.ts';
 import { addressesPerPeerMax, namesPerPeerMax, peersEntriesMax } from '../limits.ts';
@@ -25,9 +28,9 @@ interface PeersView {
 
 // g[impl hint.tell]
 /**
- * At most 64 entries of 4 addresses: ourselves, the peers we are linked to, then others at random, so that different
- * nodes tell of different members. Marked members come first and those behind NAT last, because a hub has more peers
- * than a list has room.
+ * At most 64 entries of 4 addresses: ourselves, the peers we are linked to, then others at random, so that
+ * different nodes tell of different members. Marked members come first and those behind NAT last, because a
+ * hub has more peers than a list has room.
  */
 export function choosePeers(view: PeersView): Drawn<readonly PeerEntry[]> {
   const { book, linked, own } = view;
@@ -55,7 +58,10 @@ export function peerEntriesOf(view: PeersView, fingerprints: readonly string[]):
 }
 
 // g[impl hint.metered]
-/** The entries that are worth their bytes on a metered line: the sender's own, and those of members that can be dialled. */
+/**
+ * The entries that are worth their bytes on a metered line: the sender's own, and those of members that can
+ * be dialled.
+ */
 export function entriesForMetered(entries: readonly PeerEntry[], sender: string): readonly PeerEntry[] {
   return entries.filter(({ fingerprint, dialled }) => dialled === true || fingerprint === sender);
 }
@@ -88,7 +94,10 @@ function entryOf(
 }
 
 // g[impl hint.no-mappings]
-/** Without the mappings of NATs: two members that dial each other's mapping get a link, and take each other for hubs. */
+/**
+ * Without the mappings of NATs: two members that dial each other's mapping get a link, and take each other
+ * for hubs.
+ */
 function provenAddresses(row: BookRow | undefined): readonly string[] {
   return (
     row?.addresses.flatMap(({ address, proven, reach }) => (proven && reach !== 'source' ? [address] : [])) ??
@@ -97,8 +106,8 @@ function provenAddresses(row: BookRow | undefined): readonly string[] {
 }
 
 /**
- * The addresses that the peer advertises for itself. An address of another IP version is useless to this node,
- * and may be the only one that other nodes can dial.
+ * The addresses that the peer advertises for itself. An address of another IP version is useless to this
+ * node, and may be the only one that other nodes can dial.
  */
 function ownWordOf(fingerprint: string, row: BookRow | undefined): readonly string[] {
   return (

@@ -35,7 +35,10 @@ export const unverifiedDialsMax = 2 * unverifiedDialsPerRound;
 
 /** Longest error text in the address book. */
 export const lastErrorCharactersMax = 256;
-/** A node of a larger grove trades a link every so many rounds, about hourly. Each trade costs both nodes a handshake. */
+/**
+ * A node of a larger grove trades a link every so many rounds, about hourly. Each trade costs both nodes a
+ * handshake.
+ */
 export const roundsBetweenTrades = 120;
 /** The same while the node may be cut off from the leader: about every five minutes. */
 export const roundsBetweenSearches = 10;
@@ -43,8 +46,8 @@ export const roundsBetweenSearches = 10;
 export const roundsUntilCutOff = 30;
 
 /**
- * The allowance for dials that fail, counted in addresses. An address that does not answer costs up to 15 KB, so one
- * more every 240 rounds is 0.18 MB a day, which leaves room for what is saved up and overdrawn.
+ * The allowance for dials that fail, counted in addresses. An address that does not answer costs up to 15 KB,
+ * so one more every 240 rounds is 0.18 MB a day, which leaves room for what is saved up and overdrawn.
  */
 export const roundsPerFailedDial = 240;
 export const failedDialsSavedMax = 5;
@@ -52,9 +55,14 @@ export const failedDialsSavedMax = 5;
 export const failedDialsAdvanceMax = 3;
 /** Larger debts are forgiven: they come from dials that needed no allowance. */
 export const failedDialsDebtMax = 16;
-/** A node without a link retries this many of the members that answered last, and keeps a dial free for each. */
+/**
+ * A node without a link retries this many of the members that answered last, and keeps a dial free for each.
+ */
 export const lastReachedMax = 2;
-/** A member that lost its hub waits at random up to this long for each member of the grove, so that a hub gets 200 handshakes a second. */
+/**
+ * A member that lost its hub waits at random up to this long for each member of the grove, so that a hub gets
+ * 200 handshakes a second.
+ */
 export const spreadMsPerMember = 5;
 
 /** The list of addresses for greetings is drawn anew after this many rounds: about five minutes. */

@@ -1,6 +1,7 @@
 /**
- * How a hub finds the other hubs. A public machine that joined by dialling has never been dialled, so nobody has marked it,
- * and members behind NAT spend their few failed dials on each other. The hub probes such a peer and marks it for them.
+ * How a hub finds the other hubs. A public machine that joined by dialling has never been dialled, so nobody
+ * has marked it, and members behind NAT spend their few failed dials on each other. The hub probes such a
+ * peer and marks it for them.
  */
 import { isPrivateAddress } from '../joining/behind-nat.ts';
 import { parseAddress } from './address.ts';
@@ -18,7 +19,10 @@ export function isBehindNat(row: Pick<SavedRow, 'addresses'> | undefined): boole
   return hasReach(row, 'source') && !mayAnswer(row);
 }
 
-/** A linked peer is behind NAT. A peer that has just linked has not named its addresses yet, and does not count. */
+/**
+ * A linked peer is behind NAT. A peer that has just linked has not named its addresses yet, and does not
+ * count.
+ */
 export function isHub({ book, linked }: HubView<Pick<SavedRow, 'addresses'>>): boolean {
   return Object.keys(linked).some((fingerprint) => {
     const row = book[fingerprint];
@@ -27,7 +31,10 @@ export function isHub({ book, linked }: HubView<Pick<SavedRow, 'addresses'>>): b
 }
 
 // g[impl dial.find-hubs]
-/** Which of these linked peers a hub probes next, and where: the one that linked last, and those that name their address first. */
+/**
+ * Which of these linked peers a hub probes next, and where: the one that linked last, and those that name
+ * their address first.
+ */
 export function nextProbe(view: HubView, among: readonly string[]): PeerTarget | null {
   const unprobed = among.flatMap((fingerprint) => {
     const row = view.book[fingerprint];
@@ -46,7 +53,10 @@ export function nextProbe(view: HubView, among: readonly string[]): PeerTarget |
   return { fingerprint, address };
 }
 
-/** An address that the member names itself: the one that its link comes from, or else a public one, as of a forwarded port. */
+/**
+ * An address that the member names itself: the one that its link comes from, or else a public one, as of a
+ * forwarded port.
+ */
 function ownAddressOf({ addresses }: BookRow, fingerprint: string): string | undefined {
   const direct = addresses.find(({ proven, reach }) => proven && reach !== 'source');
   const advertised = addresses.filter(
@@ -57,7 +67,10 @@ function ownAddressOf({ addresses }: BookRow, fingerprint: string): string | und
   return (direct ?? advertised.find(({ address }) => !address.startsWith('[')) ?? advertised[0])?.address;
 }
 
-/** The source of the member's link, if that has the port on which the member listens: the port may be forwarded, as in a cloud. */
+/**
+ * The source of the member's link, if that has the port on which the member listens: the port may be
+ * forwarded, as in a cloud.
+ */
 function forwardedSourceOf({ addresses }: BookRow): string | undefined {
   const portOf = (address: string) => parseAddress(address)?.port;
   const source = addresses.find(({ reach }) => reach === 'source')?.address;

@@ -1,6 +1,6 @@
 /**
- * Peer addresses as operators write them: an IP address or a host name, and a port. Names are resolved at each dial.
- * Peers exchange IP addresses (`address.ts`), and each its own names.
+ * Peer addresses as operators write them: an IP address or a host name, and a port. Names are resolved at
+ * each dial. Peers exchange IP addresses (`address.ts`), and each its own names.
  */
 
 import { namedAddressCharactersMax } from '../limits.ts';
@@ -53,8 +53,8 @@ export function peerAddressProblem(text: string): string | null {
 }
 
 /**
- * Labels of letters, digits, hyphens and underscores (Docker has them in names). One whose last label is a number would be
- * read as an IPv4 address by the system: `127.1` and `0x7f000001` are 127.0.0.1 to it.
+ * Labels of letters, digits, hyphens and underscores (Docker has them in names). One whose last label is a
+ * number would be read as an IPv4 address by the system: `127.1` and `0x7f000001` are 127.0.0.1 to it.
  */
 function isHostName(name: string): boolean {
   if (name.length > nameCharactersMax) return false;

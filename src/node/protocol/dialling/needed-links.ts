@@ -26,7 +26,9 @@ export function missesLinks(view: LinksView): boolean {
 }
 
 // g[impl dial.leader] g[impl dial.metered]
-/** A node of a larger grove dials until it has enough links, and closes surplus ones above the most it keeps. */
+/**
+ * A node of a larger grove dials until it has enough links, and closes surplus ones above the most it keeps.
+ */
 export function linkBounds({ leads, metered }: LinksView): {
   readonly enough: number;
   readonly most: number;
@@ -43,8 +45,8 @@ export function spareLinks(view: LinksView): readonly string[] {
 
 // g[impl dial.dependants]
 /**
- * The peers that count towards the node's own links. A dependant counts until the next round, because every node that
- * starts has too few links for a moment.
+ * The peers that count towards the node's own links. A dependant counts until the next round, because every
+ * node that starts has too few links for a moment.
  */
 export function countedLinks(view: LinksView): readonly string[] {
   return Object.keys(view.linked).filter((fingerprint) => {
@@ -53,7 +55,10 @@ export function countedLinks(view: LinksView): readonly string[] {
   });
 }
 
-/** Whether links will be missing once no dependant counts any more. A hub that has just started has many links that still count. */
+/**
+ * Whether links will be missing once no dependant counts any more. A hub that has just started has many links
+ * that still count.
+ */
 export function missesOwnLinks(view: LinksView): boolean {
   const own = Object.keys(view.linked).filter((fingerprint) => {
     const row = view.book?.[fingerprint];
@@ -72,8 +77,8 @@ function dependsOnUs({ metered }: LinksView, row: BookRow | undefined): boolean 
 
 // g[impl hint.links]
 /**
- * The links that a node says it has: one, too few, or enough. A node that nobody dials and whose own dials fail
- * cannot easily replace a link, so it never has enough.
+ * The links that a node says it has: one, too few, or enough. A node that nobody dials and whose own dials
+ * fail cannot easily replace a link, so it never has enough.
  */
 export function linksToAdvertise(view: LinksView & { readonly wasDialled: boolean }): number {
   const count = Object.keys(view.linked).length;
@@ -94,8 +99,8 @@ export const inboundLinksSettingMax = membersMax + inboundLinksSpare;
 
 // g[impl dial.hub-bound]
 /**
- * Below how many inbound links a node accepts one of this peer: one of every member, unless its operator has set fewer.
- * The leader always finds room, because a hub without it serves nobody.
+ * Below how many inbound links a node accepts one of this peer: one of every member, unless its operator has
+ * set fewer. The leader always finds room, because a hub without it serves nobody.
  */
 export function inboundLinksMaxFor(
   fingerprint: string,

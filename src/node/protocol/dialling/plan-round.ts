@@ -82,7 +82,10 @@ export function planDials(view: DialView, only: readonly string[] | null): DialP
 }
 
 // g[impl dial.worked]
-/** Dials that nobody answers take their full time-out. They must not keep a node without a link from dialling its hub. */
+/**
+ * Dials that nobody answers take their full time-out. They must not keep a node without a link from dialling
+ * its hub.
+ */
 function leaveRoom(
   view: DialView,
   chosen: readonly string[],
@@ -105,7 +108,10 @@ export function planImmediateDials(view: DialView, fingerprints: readonly string
 }
 
 // g[impl transfer.other-link]
-/** A trade out of turn, with a member that has answered before. Those with fewer failures come first, and then those unseen for longer. */
+/**
+ * A trade out of turn, with a member that has answered before. Those with fewer failures come first, and then
+ * those unseen for longer.
+ */
 export function planOtherLink(view: DialView): DialPlan {
   const candidates = Object.entries(dialsInFlight(view).length < dialsMax ? view.book : {})
     .filter(
@@ -121,7 +127,10 @@ export function planOtherLink(view: DialView): DialPlan {
 }
 
 // g[impl dial.trade]
-/** Dials one random member whose link will replace an existing one, if a trade is due and no other dial is running. */
+/**
+ * Dials one random member whose link will replace an existing one, if a trade is due and no other dial is
+ * running.
+ */
 function planTrade(view: DialView): DialPlan {
   // A metered node replaces its link only when that leads nowhere, or costs a metered peer a second one.
   const isToMetered = countedLinks(view).some((fingerprint) => view.book[fingerprint]?.metered);
@@ -131,7 +140,10 @@ function planTrade(view: DialView): DialPlan {
   return { ...planFor(shuffled, view, { count: 1, trading: true }), random };
 }
 
-/** The link that closes after a trade: any spare link but the new one, or none when fewer than the minimum would remain. */
+/**
+ * The link that closes after a trade: any spare link but the new one, or none when fewer than the minimum
+ * would remain.
+ */
 export function tradedAway(
   view: LinksView & Pick<DialView, 'random'>,
   newcomer: string,
@@ -175,9 +187,10 @@ function waiting(view: DialView, only: readonly string[] | null, isTrade: boolea
 
 // g[impl dial.choice]
 /**
- * Picks peers to dial: half of them those without a link for the longest time, the other half at random, so that
- * many dead members cannot block the reachable ones. The remaining peers follow as substitutes for peers without a
- * usable address. A node without a link, or whose dials go unanswered, takes those first that answered before.
+ * Picks peers to dial: half of them those without a link for the longest time, the other half at random, so
+ * that many dead members cannot block the reachable ones. The remaining peers follow as substitutes for peers
+ * without a usable address. A node without a link, or whose dials go unanswered, takes those first that
+ * answered before.
  */
 function choose(candidates: readonly string[], view: DialView, count: number): Drawn<readonly string[]> {
   const { book, random } = view;
@@ -210,7 +223,9 @@ function planFor(
 }
 
 // g[impl dial.unverified]
-/** Addresses in the row's order; hints only as far as the budget reaches. The name of a hub needs no budget. */
+/**
+ * Addresses in the row's order; hints only as far as the budget reaches. The name of a hub needs no budget.
+ */
 function targetsOf(fingerprint: string, row: BookRow | undefined, unverifiedLeft: number) {
   const known = row?.addresses ?? [];
   const isFree = (one: KnownAddress) => one.source !== 'hint' || (hasReach(row, 'dialled') && isNamed(one));

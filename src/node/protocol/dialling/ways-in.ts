@@ -1,11 +1,12 @@
 /**
- * A site behind NAT can only dial out, so nobody can tell it an address that it has forgotten. A way in is an address that once
- * led into the grove, or that an operator gave, and at which no listed member is known to answer now: its member was revoked, or
- * another key answered there. A node that has lost its grove asks at these addresses for an introduction: the version in force of
- * whichever node answers. If the leader signed that version and it lists both nodes, the other node is a member like any other.
+ * A site behind NAT can only dial out, so nobody can tell it an address that it has forgotten. A way in is an
+ * address that once led into the grove, or that an operator gave, and at which no listed member is known to
+ * answer now: its member was revoked, or another key answered there. A node that has lost its grove asks at
+ * these addresses for an introduction: the version in force of whichever node answers. If the leader signed
+ * that version and it lists both nodes, the other node is a member like any other.
  *
- * This file decides which addresses are ways in, when a node is lost, and how often each address is asked. Time is counted in
- * sweeps over the list, which follow each other within 30 s.
+ * This file decides which addresses are ways in, when a node is lost, and how often each address is asked.
+ * Time is counted in sweeps over the list, which follow each other within 30 s.
  */
 
 import { isObject } from '../encoding/strict-json.ts';
@@ -23,7 +24,10 @@ export interface WayIn {
   readonly asked: number;
   /** Some node answered the last time. */
   readonly hasAnswered: boolean;
-  /** Sweeps since this address was asked. A long answer makes the count negative, which delays the next question. */
+  /**
+   * Sweeps since this address was asked. A long answer makes the count negative, which delays the next
+   * question.
+   */
   readonly sweeps: number;
 }
 
@@ -34,11 +38,14 @@ interface WaysView extends ReachView {
 }
 
 const waysInMax = 16;
-/** The most addresses that are asked at once. Also the number of newest addresses that are asked more often than the rest. */
+/**
+ * The most addresses that are asked at once. Also the number of newest addresses that are asked more often
+ * than the rest.
+ */
 export const introductionsMax = 4;
 /**
- * Each time this many bytes come from an address, the next question to it waits one more sweep. That bounds the traffic that a
- * stranger can cause.
+ * Each time this many bytes come from an address, the next question to it waits one more sweep. That bounds
+ * the traffic that a stranger can cause.
  */
 export const introductionBytesPerSweep = 16_384;
 /** A new way in is asked in every sweep until it was asked this often, which takes about two minutes. */
@@ -46,7 +53,10 @@ const eagerTimes = 10;
 /** Sweeps between two questions: about a minute, five minutes, and two hours. */
 const paces = { brisk: 3, slow: 12, rare: 320 };
 
-/** The addresses of a row that are worth asking, names first, because a name follows its hub to another machine. */
+/**
+ * The addresses of a row that are worth asking, names first, because a name follows its hub to another
+ * machine.
+ */
 export function waysInOf(row: Pick<BookRow, 'addresses'> | undefined): readonly string[] {
   return (row?.addresses ?? [])
     .filter((known) => isLasting(known) && known.reach !== 'source')
@@ -89,7 +99,10 @@ export function waysInOfRows(rows: Book): readonly Pick<WayIn, 'address' | 'fing
   );
 }
 
-/** The ways in that no ordinary dial tries. A member that was invited again has lost its row, and so counts until it is linked. */
+/**
+ * The ways in that no ordinary dial tries. A member that was invited again has lost its row, and so counts
+ * until it is linked.
+ */
 export function openWaysIn({ waysIn, book, linked, fingerprint: own }: WaysView): readonly WayIn[] {
   return waysIn.filter(({ address, fingerprint }) => {
     if (fingerprint === null) return true;

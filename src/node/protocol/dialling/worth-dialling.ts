@@ -1,6 +1,6 @@
 /**
- * Which members are worth a dial, and in which order. Most members of a grove behind NAT never answer, and each dial
- * to one of them costs more than an hour of keep-alives.
+ * Which members are worth a dial, and in which order. Most members of a grove behind NAT never answer, and
+ * each dial to one of them costs more than an hour of keep-alives.
  */
 import { type Book, type BookRow, hasAnswered, hasReach, mayAnswer } from './book.ts';
 import { failedDialsAdvanceMax, lastReachedMax, roundsUntilCutOff } from './dial-limits.ts';
@@ -33,7 +33,10 @@ export function isSearching(view: ReachView): boolean {
   return isCutOff(view) || (view.isInDoubt === true && !view.leads && view.metered !== true);
 }
 
-/** Whether the node dials at its quickest pace. Two machines of one site keep their link when both lose the hub, so a link is not enough. */
+/**
+ * Whether the node dials at its quickest pace. Two machines of one site keep their link when both lose the
+ * hub, so a link is not enough.
+ */
 export function missesLeader(view: ReachView): boolean {
   return isAlone(view) || isSearching(view);
 }
@@ -58,8 +61,8 @@ export function worthDialling(view: ReachView, isTrade: boolean): (row: BookRow)
 
 // g[impl dial.worked]
 /**
- * Members that this node reached by dialling, the latest first; then those that hints mark; then the others in the given
- * order. Metered members are the last of their kind.
+ * Members that this node reached by dialling, the latest first; then those that hints mark; then the others
+ * in the given order. Metered members are the last of their kind.
  */
 export function byReach(book: Book, fingerprints: readonly string[]): readonly string[] {
   const ranked = fingerprints.map((fingerprint) => {
@@ -73,7 +76,9 @@ export function byReach(book: Book, fingerprints: readonly string[]): readonly s
     .map(({ fingerprint }) => fingerprint);
 }
 
-/** The members without a link that a node keeps retrying while it misses its leader: its hubs, if it has any. */
+/**
+ * The members without a link that a node keeps retrying while it misses its leader: its hubs, if it has any.
+ */
 export function lastReached(book: Book, linked: LinksView['linked'] = {}): readonly string[] {
   const answered = Object.keys(book).filter(
     (fingerprint) => linked[fingerprint] === undefined && hasAnswered(book[fingerprint]),

@@ -1,4 +1,7 @@
-/** Base64 with padding, and base64url without it (RFC 4648, sections 4 and 5). A decoder returns null for a text that its encoder would not write. */
+/**
+ * Base64 with padding, and base64url without it (RFC 4648, sections 4 and 5). A decoder returns null for a
+ * text that its encoder would not write.
+ */
 import { base64, base64urlnopad } from '@scure/base';
 
 export const encodeBase64 = (bytes: Uint8Array): string => base64.encode(bytes);

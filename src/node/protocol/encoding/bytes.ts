@@ -28,7 +28,9 @@ export function utf8Length(text: string): number {
   return isAscii ? text.length : encoder.encode(text).length;
 }
 
-/** Whether the text has more bytes of UTF-8. Short text is not read: a UTF-16 unit takes at most three bytes. */
+/**
+ * Whether the text has more bytes of UTF-8. Short text is not read: a UTF-16 unit takes at most three bytes.
+ */
 export function exceedsBytes(text: string, bytesMax: number): boolean {
   return text.length > bytesMax || (text.length * 3 > bytesMax && utf8Length(text) > bytesMax);
 }

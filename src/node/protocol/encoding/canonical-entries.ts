@@ -1,4 +1,7 @@
-/** Finds the entries of an object or array in canonical JSON by their byte offsets. The bytes must be valid: nothing is checked here. */
+/**
+ * Finds the entries of an object or array in canonical JSON by their byte offsets. The bytes must be valid:
+ * nothing is checked here.
+ */
 
 /** Byte offsets; `end` is the first byte behind the range. */
 export interface Range {
@@ -28,8 +31,9 @@ const openBracket = 0x5b;
 const closeBracket = 0x5d;
 
 /**
- * The elements of an array, or the fields of an object with their names. `range` holds a value, or a field with its name.
- * A value of another type has no entries. Only entries that touch `part` are listed, and the bytes behind them are not read.
+ * The elements of an array, or the fields of an object with their names. `range` holds a value, or a field
+ * with its name. A value of another type has no entries. Only entries that touch `part` are listed, and the
+ * bytes behind them are not read.
  */
 export function entriesOf(canonical: Uint8Array, range: Range, part = range): readonly Range[] {
   const last = range.end - 1;
@@ -71,7 +75,10 @@ export function textOf(canonical: Uint8Array, { start, end }: Range): string {
   return decoder.decode(canonical.subarray(start, end));
 }
 
-/** The text that identifies an entry among its neighbours: the quoted name of a field, or the whole of an element. */
+/**
+ * The text that identifies an entry among its neighbours: the quoted name of a field, or the whole of an
+ * element.
+ */
 export function keyOf(canonical: Uint8Array, { start, end }: Range): string {
   const isQuoted = canonical[start] === quote;
   return textOf(canonical, { start, end: isQuoted ? endOfString(canonical, start) + 1 : end });

@@ -1,4 +1,7 @@
-/** The size of a payload's JSON, without printing it. Successive payloads share most entries, so each entry is measured once. */
+/**
+ * The size of a payload's JSON, without printing it. Successive payloads share most entries, so each entry is
+ * measured once.
+ */
 import { memoized } from '../memoized.ts';
 import type { Json, JsonObject } from '../types.ts';
 import { utf8Length } from './bytes.ts';
@@ -13,7 +16,10 @@ export interface JsonSize {
 const sizeOfObject = memoized<object, JsonSize>(printedSize);
 const sizeByEntries = memoized((entries: readonly Json[]) => sizeOfList(entries, sizeOf));
 
-/** Whether successive payloads have the same objects in this field. Each has params of its own, so caching those one by one only costs. */
+/**
+ * Whether successive payloads have the same objects in this field. Each has params of its own, so caching
+ * those one by one only costs.
+ */
 export function sharesEntries(name: string, field: Json): field is readonly Json[] {
   return Array.isArray(field) && name !== 'params';
 }

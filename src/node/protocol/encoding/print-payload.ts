@@ -1,6 +1,7 @@
 /**
- * The canonical bytes of a drafted payload. Successive payloads share most entries of their lists, so the unchanged beginning and end of
- * a list are copied from the payload that was printed last, and each other entry is printed once.
+ * The canonical bytes of a drafted payload. Successive payloads share most entries of their lists, so the
+ * unchanged beginning and end of a list are copied from the payload that was printed last, and each other
+ * entry is printed once.
  */
 import { joinCanonical } from '../crypto/signing.ts';
 import { memoized } from '../memoized.ts';

@@ -1,6 +1,6 @@
 /**
- * Makes text from the network safe for terminals, logs and events: bounded, on one line, and without control or
- * direction characters.
+ * Makes text from the network safe for terminals, logs and events: bounded, on one line, and without control
+ * or direction characters.
  */
 import { invisibleCharacters } from '../payload/names.ts';
 
@@ -19,7 +19,10 @@ function escaped(character: string): string {
   return `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`;
 }
 
-/** Use it in place of `instanceof Error`, which is false for the errors of Node and of native modules in a sandbox such as Jest's. */
+/**
+ * Use it in place of `instanceof Error`, which is false for the errors of Node and of native modules in a
+ * sandbox such as Jest's.
+ */
 export function isError(thrown: unknown): thrown is Error {
   return typeof thrown === 'object' && thrown !== null && 'message' in thrown && 'stack' in thrown;
 }
@@ -29,7 +32,9 @@ export function errorText(error: unknown): string {
   return isError(error) ? error.message : String(error);
 }
 
-/** The class of a thrown error, or the type of any other thrown value. Unlike a message, it quotes no input. */
+/**
+ * The class of a thrown error, or the type of any other thrown value. Unlike a message, it quotes no input.
+ */
 export function errorClass(thrown: unknown): string {
   return isError(thrown) ? thrown.constructor?.name || 'Error' : typeof thrown;
 }

@@ -1,6 +1,6 @@
 /**
- * Helpers that write a value in the syntax of a file format. Each either quotes the value so that the format's
- * parser returns exactly the same value, or refuses it. They return the text or the reason.
+ * Helpers that write a value in the syntax of a file format. Each either quotes the value so that the
+ * format's parser returns exactly the same value, or refuses it. They return the text or the reason.
  */
 
 export type Written =
@@ -83,8 +83,8 @@ export function decodedBytes(value: string): Uint8Array | null {
 }
 
 /**
- * What stands behind `NAME=` in a `.env` file. Node, python-dotenv, Compose and a shell agree on no escape, so the value
- * stands unchanged between quotes in which none of them reads anything into it.
+ * What stands behind `NAME=` in a `.env` file. Node, python-dotenv, Compose and a shell agree on no escape,
+ * so the value stands unchanged between quotes in which none of them reads anything into it.
  */
 function dotenv(value: string): Written {
   const unfit = (what: string) =>
@@ -105,7 +105,10 @@ export function withCrlf(text: string): string {
   return text.replace(/\r?\n/g, '\r\n');
 }
 
-/** Every text that a template can make of a value, without the quotes around it. Also as a program prints JSON. */
+/**
+ * Every text that a template can make of a value, without the quotes around it. Also as a program prints
+ * JSON.
+ */
 export function writtenForms(value: string): readonly string[] {
   const written = Object.values(helpers).flatMap((helper) => {
     const form = helper(value);
@@ -115,7 +118,10 @@ export function writtenForms(value: string): readonly string[] {
   return [value, withCrlf(value), ...printedForms(value), ...written];
 }
 
-/** As programs print a text in an error: the JSON of Node, Python and Go, `repr`, `ascii` and bytes of Python, and `inspect` of Node. */
+/**
+ * As programs print a text in an error: the JSON of Node, Python and Go, `repr`, `ascii` and bytes of Python,
+ * and `inspect` of Node.
+ */
 function printedForms(value: string): readonly string[] {
   if (/^[\w .,:;=+/@-]*$/.test(value)) return [];
   const json = JSON.stringify(value).slice(1, -1);

@@ -1,4 +1,7 @@
-/** Reads JSON that has to be in canonical form: the strict reader parses it, and printing the value again must give the same text. */
+/**
+ * Reads JSON that has to be in canonical form: the strict reader parses it, and printing the value again must
+ * give the same text.
+ */
 import { type PayloadLimits, payloadLimits } from '../limits.ts';
 import type { Json, JsonObject } from '../types.ts';
 import { canonicalText } from './canonical.ts';

@@ -1,7 +1,7 @@
 /**
- * The only reader for JSON from outside: I-JSON (RFC 7493) restricted to whole numbers, in one pass with time and
- * memory in proportion to the text. It refuses ambiguous text, because parsed payloads are canonicalised again and
- * verified.
+ * The only reader for JSON from outside: I-JSON (RFC 7493) restricted to whole numbers, in one pass with time
+ * and memory in proportion to the text. It refuses ambiguous text, because parsed payloads are canonicalised
+ * again and verified.
  */
 import { integerMax, jsonDepthMax, nonceDigitsMax, type PayloadLimits, payloadLimits } from '../limits.ts';
 import type { Json, JsonObject, Result } from '../types.ts';
@@ -320,7 +320,9 @@ class Reader {
   }
 }
 
-/** Characters that stand for themselves in a string: all but control characters, the quote and the backslash. */
+/**
+ * Characters that stand for themselves in a string: all but control characters, the quote and the backslash.
+ */
 const plainRun = /[ !#-[\]-\uffff]+/y;
 
 function isDigit(unit: number): boolean {

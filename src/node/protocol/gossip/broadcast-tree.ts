@@ -1,19 +1,21 @@
 /**
- * The broadcast tree along which payloads travel, after Plumtree (Leitão, Pereira, Rodrigues, "Epidemic Broadcast
- * Trees", 2007).
+ * The broadcast tree along which payloads travel, after Plumtree (Leitão, Pereira, Rodrigues, "Epidemic
+ * Broadcast Trees", 2007).
  *
- * Every member needs every payload quickly, and many members pay for each byte. Sending a payload over all links is quick and
- * survives failures, but costs a copy for each link. A fixed tree costs one copy for each member, but one dead node cuts off all
- * members behind it.
+ * Every member needs every payload quickly, and many members pay for each byte. Sending a payload over all
+ * links is quick and survives failures, but costs a copy for each link. A fixed tree costs one copy for each
+ * member, but one dead node cuts off all members behind it.
  *
- * So each link is eager or lazy, as the receiver chooses. Over an eager link a payload is sent at once. Over a lazy link it is only
- * announced, with a short `hello`. A node that gets a second copy prunes the link that brought it, which makes the link lazy. A node
- * that hears an announcement and gets no payload grafts the announcing link, which makes it eager. The eager links thus settle into
- * a tree of the quickest paths, and the lazy links repair that tree.
+ * So each link is eager or lazy, as the receiver chooses. Over an eager link a payload is sent at once. Over
+ * a lazy link it is only announced, with a short `hello`. A node that gets a second copy prunes the link that
+ * brought it, which makes the link lazy. A node that hears an announcement and gets no payload grafts the
+ * announcing link, which makes it eager. The eager links thus settle into a tree of the quickest paths, and
+ * the lazy links repair that tree.
  *
  * What must always hold:
  * - Only verified payloads are sent, and a hello claims only a payload that is stored.
- * - When publishing pauses, every greeted peer that lacks the stored payload is sent it or an announcement of it.
+ * - When publishing pauses, every greeted peer that lacks the stored payload is sent it or an announcement of
+ *   it.
  * - A missing payload is requested from one announcer at a time, so that a slow line carries one copy.
  * - A removed member is sent no payload but the one that removes it.
  *
@@ -48,8 +50,8 @@ export interface TreeLink {
   /** Of its last hello. */
   readonly claimedSeq: number;
   /**
-   * Whether the peer wants whole payloads (`version`: the link is eager) or announcements (`hello`: it is lazy).
-   * Each peer chooses this for the payloads it receives.
+   * Whether the peer wants whole payloads (`version`: the link is eager) or announcements (`hello`: it is
+   * lazy). Each peer chooses this for the payloads it receives.
    */
   readonly theyWant: PushMode;
   readonly weWant: PushMode;
@@ -66,15 +68,17 @@ export interface TreeLink {
   readonly sent: VersionId | null;
   /** What our last hello claimed. */
   readonly announced: VersionId | null;
-  /** No round has announced over this link yet. A new peer needs an announcement to request a long payload. */
+  /**
+   * No round has announced over this link yet. A new peer needs an announcement to request a long payload.
+   */
   readonly isNew: boolean;
   /** The surplus link of two to one peer: it closes in a moment. */
   readonly retiring: boolean;
 }
 
 /**
- * How an announced payload should arrive: over the announcing link, which is eager, right after its greeting; over
- * another eager link, because this one is lazy; over either; or only after a graft.
+ * How an announced payload should arrive: over the announcing link, which is eager, right after its greeting;
+ * over another eager link, because this one is lazy; over either; or only after a graft.
  */
 type Coming = 'over-this-link' | 'over-another' | 'over-either' | 'when-asked';
 
@@ -85,8 +89,8 @@ interface Announcer {
 }
 
 /**
- * A payload that was announced and has not arrived: the peers that announced it, and the one that was grafted for
- * it.
+ * A payload that was announced and has not arrived: the peers that announced it, and the one that was grafted
+ * for it.
  */
 interface Search {
   readonly wanted: VersionId;
@@ -99,7 +103,10 @@ export interface TreeState {
   readonly fingerprint: string;
   /** The process's boot number. */
   readonly boot: string;
-  /** Whole lines with more bytes are announced before they are sent, unless the link was grafted or has carried a payload. */
+  /**
+   * Whole lines with more bytes are announced before they are sent, unless the link was grafted or has
+   * carried a payload.
+   */
   readonly announceFirstBytes: number;
   /** Null while the node is in no grove. */
   readonly claim: Claim | null;
@@ -107,7 +114,10 @@ export interface TreeState {
   readonly newest: Offer & { readonly unlisted?: readonly string[] };
   /** In the order in which the links were opened. */
   readonly links: readonly TreeLink[];
-  /** The eager link that is expected to deliver the next payload; null when no open link delivered the newest one. */
+  /**
+   * The eager link that is expected to deliver the next payload; null when no open link delivered the newest
+   * one.
+   */
   readonly source: string | null;
   /** Which node delivered or published the newest payload. Only the inspector reads this. */
   readonly delivery: { readonly hash: string; readonly fingerprint: string } | null;
@@ -152,7 +162,9 @@ export type TreeEvent =
       readonly type: 'link.revoked';
       readonly linkId: string;
       readonly version: VersionId;
-      /** The peer was removed before the link came up: it is sent its removal unless it holds a later payload. */
+      /**
+       * The peer was removed before the link came up: it is sent its removal unless it holds a later payload.
+       */
       readonly isFormer?: boolean;
     }
   /** `linkId` and `boot` are null for our own payload and for one that had been parked. */
@@ -184,7 +196,10 @@ export type TreeEvent =
 
 export type TreeOutput =
   | { readonly do: 'say-hello'; readonly linkId: string; readonly hello: HelloMessage }
-  /** `base`, `baseSeq`: the hash and number of a payload that the peer holds, and of which it can be sent a patch. */
+  /**
+   * `base`, `baseSeq`: the hash and number of a payload that the peer holds, and of which it can be sent a
+   * patch.
+   */
   | {
       readonly do: 'send-payload';
       readonly linkId: string;
@@ -207,13 +222,15 @@ interface TreeStep {
 
 /** Milliseconds. */
 export const treeTimes = {
-  /** The first rounds of announcements after a change of the tree come this long after a payload is stored. */
+  /**
+   * The first rounds of announcements after a change of the tree come this long after a payload is stored.
+   */
   announceMin: 30,
   /** The longest wait: a tree that needed no repair for a while is hardly watched. */
   announceMax: 1_000,
   /**
-   * After this long without a payload, the next one is announced soon again: a few extra messages show quickly which
-   * peers have it.
+   * After this long without a payload, the next one is announced soon again: a few extra messages show
+   * quickly which peers have it.
    */
   rest: 1_500,
   /** After the rest and this time, the payload is announced even to the peers that hold it. */
@@ -229,15 +246,18 @@ export const treeTimes = {
 /** Rounds that announce over every link. A peer that links again is a sign that more links may break. */
 const fullRoundsAfter = { repair: 2, relink: 12 };
 /**
- * How many links a round of a burst announces over, once the full rounds are done. With fewer, the members behind a crashed
- * node get the payload later than log2(n) + 2 latencies.
+ * How many links a round of a burst announces over, once the full rounds are done. With fewer, the members
+ * behind a crashed node get the payload later than log2(n) + 2 latencies.
  */
 const steadyLinksMax = 4;
 /** Rounds without a repair after which each next wait is twice as long. */
 const quietRoundsMin = 12;
 /** Rounds without a repair after which announcements have their longest delay. */
 const quietRoundsMax = quietRoundsMin + Math.ceil(Math.log2(treeTimes.announceMax / treeTimes.announceMin));
-/** At the longest delay only one of this many rounds announces. A member whose payloads stop says hello by itself. */
+/**
+ * At the longest delay only one of this many rounds announces. A member whose payloads stop says hello by
+ * itself.
+ */
 const calmRoundsApart = 4;
 /** A peer that announced none of more than this many versions is taken to announce seldom. */
 const silentVersions = 4;
@@ -353,7 +373,10 @@ class Turn {
   }
 
   // g[impl gossip.fresh]
-  /** Links to new peers start eager, since a new peer may be nearer to the leader. Links to known peers start lazy. */
+  /**
+   * Links to new peers start eager, since a new peer may be nearer to the leader. Links to known peers start
+   * lazy.
+   */
   #firstMode(fingerprint: string, isKnown: boolean): PushMode {
     const source = this.#source()?.fingerprint;
     const mayBeNearer =
@@ -392,7 +415,10 @@ class Turn {
   }
 
   // g[impl gossip.burst]
-  /** The peer lacks a stored payload, and the rounds of a burst may not announce it to this peer for a long time. */
+  /**
+   * The peer lacks a stored payload, and the rounds of a burst may not announce it to this peer for a long
+   * time.
+   */
   #wasLeftOut({ theirs }: TreeLink): boolean {
     const { claim, isInBurst } = this.state;
     const skipsLinks = roundLinksMax(this.state, isInBurst) !== null;
@@ -401,7 +427,8 @@ class Turn {
 
   // g[impl gossip.once]
   /**
-   * The peer wants whole payloads and claims an older one than we announced and sent, so it needs the payload again.
+   * The peer wants whole payloads and claims an older one than we announced and sent, so it needs the payload
+   * again.
    */
   #asksAgain({ sent, announced, theirs }: TreeLink, hello: HelloMessage): boolean {
     const { version } = this.state.newest;
@@ -414,7 +441,8 @@ class Turn {
     const link = this.#link(linkId);
     if (link === undefined) return null;
     const claimed = versionFrom(hello.line, hello.our_seq, hello.our_payload_hash);
-    // A hello that wants payloads and claims nothing new asks for what was announced, or the peer lost the link that brought it.
+    // A hello that wants payloads and claims nothing new asks for what was announced, or the peer lost the
+    // link that brought it.
     const isGraft = link.theyWant === 'hello' || (link.boot !== null && link.claimedSeq === claimed.seq);
     const noted = this.#edit(link);
     noted.boot = hello.nonce;
@@ -464,7 +492,9 @@ class Turn {
   }
 
   // g[impl dial.surplus]
-  /** Closes surplus links to this peer, unless payloads travel over them and no other link could replace them. */
+  /**
+   * Closes surplus links to this peer, unless payloads travel over them and no other link could replace them.
+   */
   #spare(fingerprint: string): void {
     const { links, source, search } = this.state;
     const isSpare = (link: TreeLink) => link.linkId !== source && !this.#feeds(link);
@@ -474,13 +504,19 @@ class Turn {
     for (const { linkId } of offered) this.outputs.push({ do: 'close-link', linkId });
   }
 
-  /** Whether the peer gets its payloads over this link. An eager link carries long payloads only after a graft or a first payload. */
+  /**
+   * Whether the peer gets its payloads over this link. An eager link carries long payloads only after a graft
+   * or a first payload.
+   */
   #feeds({ theyWant, grafted, sent }: TreeLink): boolean {
     return theyWant === 'version' && (!hasLongPayloads(this.state) || grafted || sent !== null);
   }
 
   // g[impl gossip.revocation]
-  /** Sends the payload that removes the peer, if the peer holds the payload before it or is receiving that one. */
+  /**
+   * Sends the payload that removes the peer, if the peer holds the payload before it or is receiving that
+   * one.
+   */
   #prove(linkId: string, version: VersionId, isFormer: boolean): void {
     const link = this.#link(linkId);
     if (link === undefined) return;
@@ -551,8 +587,8 @@ class Turn {
 
   // g[impl gossip.announcement] g[impl gossip.burst]
   /**
-   * Announces the stored payload. In a burst over a settled tree the links take turns: a single announcement lets a peer
-   * graft, and its other neighbours announce as well.
+   * Announces the stored payload. In a burst over a settled tree the links take turns: a single announcement
+   * lets a peer graft, and its other neighbours announce as well.
    */
   #announce(): void {
     const { quietRounds, fullRounds, isInBurst } = this.state;
@@ -572,8 +608,8 @@ class Turn {
   }
 
   /**
-   * After a pause in publishing, announces the stored payload over the skipped links. Later, peers that hold the stored
-   * payload learn that this node has it too, for their operators.
+   * After a pause in publishing, announces the stored payload over the skipped links. Later, peers that hold
+   * the stored payload learn that this node has it too, for their operators.
    */
   #rest(): void {
     const { isRested } = this.state;
@@ -587,8 +623,8 @@ class Turn {
 
   // g[impl gossip.burst]
   /**
-   * Repeats the last announcement to one lazy peer, unless one is among the links `justAnnounced`. If the burst goes on and only this
-   * node's eager link has stopped, the peer answers with its newer version.
+   * Repeats the last announcement to one lazy peer, unless one is among the links `justAnnounced`. If the
+   * burst goes on and only this node's eager link has stopped, the peer answers with its newer version.
    */
   #probe(justAnnounced: readonly TreeLink[]): void {
     const { links, newest, isInBurst } = this.state;
@@ -602,7 +638,10 @@ class Turn {
     if (probed !== undefined) this.#sayHello(probed.linkId);
   }
 
-  /** Unannounced links to peers that may lack the stored payload, and to the leader, which shows its operator who has it. */
+  /**
+   * Unannounced links to peers that may lack the stored payload, and to the leader, which shows its operator
+   * who has it.
+   */
   #due(): readonly TreeLink[] {
     const { claim } = this.state;
     if (claim === null) return [];
@@ -645,14 +684,17 @@ class Turn {
   }
 
   // g[impl gossip.prune]
-  /** A payload came twice: the link that brought the copy becomes lazy, unless the next payload is expected over it. */
+  /**
+   * A payload came twice: the link that brought the copy becomes lazy, unless the next payload is expected
+   * over it.
+   */
   #prune(linkId: string, seq: number): void {
     const { links, source, newest } = this.state;
     const link = this.#link(linkId);
     if (link === undefined) return;
     const twins = links.filter(({ fingerprint }) => fingerprint === link.fingerprint);
-    // Noted for every link to that process: this one may be the duplicate that closes soon, and neither side will mention
-    // a payload again that both have sent.
+    // Noted for every link to that process: this one may be the duplicate that closes soon, and neither side
+    // will mention a payload again that both have sent.
     if (seq === newest.version.seq)
       for (const twin of twins) if (twin.boot === link.boot) this.#noteHeld(twin.linkId, newest.version);
     // Two links to one peer would carry every payload twice, and the duplicate link closes soon.
@@ -698,8 +740,8 @@ class Turn {
     if (!isLater(version, newest.version) || refused.includes(version.hash)) return;
     const comes = this.#comingOver(linkId, link, ifEager);
     // g[impl gossip.ask-one]
-    // Announcers are asked in the order of their first announcement, so a peer that announces without sending cannot
-    // block the others.
+    // Announcers are asked in the order of their first announcement, so a peer that announces without sending
+    // cannot block the others.
     const others = search?.announcers.filter((announcer) => announcer.linkId !== linkId) ?? [];
     const announcers = [...others, { linkId, version, comes }].slice(0, announcersMax);
     const wanted = search !== null && !isLater(version, search.wanted) ? search.wanted : version;
@@ -779,8 +821,8 @@ class Turn {
 
   // g[impl gossip.swap]
   /**
-   * The link that announced the payload before the eager link delivered it becomes eager, and the slower link lazy. The
-   * leader's link is never demoted.
+   * The link that announced the payload before the eager link delivered it becomes eager, and the slower link
+   * lazy. The leader's link is never demoted.
    */
   #swap(linkId: string): void {
     const { source, claim } = this.state;
@@ -827,7 +869,10 @@ class Turn {
   }
 
   // g[impl gossip.one-copy]
-  /** A peer that is ahead takes any hello that wants payloads for a request, and another peer was asked already. */
+  /**
+   * A peer that is ahead takes any hello that wants payloads for a request, and another peer was asked
+   * already.
+   */
   #wouldSendCopy(link: TreeLink): boolean {
     const asked = this.state.search?.asked?.linkId;
     if (asked === undefined || asked === link.linkId || link.needsWhole) return false;
@@ -835,7 +880,9 @@ class Turn {
   }
 
   // g[impl removal.sent-nothing-else]
-  /** Sends the newest payload, but never to a peer that it does not list, whatever that peer claims to hold. */
+  /**
+   * Sends the newest payload, but never to a peer that it does not list, whatever that peer claims to hold.
+   */
   #send(linkId: string): void {
     const link = this.#link(linkId);
     const { claim, newest } = this.state;
@@ -853,15 +900,18 @@ class Turn {
   }
 
   // g[impl gossip.patch]
-  /** The newest payload that the peer holds or was sent over this link; null if `version` has to be sent whole. */
+  /**
+   * The newest payload that the peer holds or was sent over this link; null if `version` has to be sent
+   * whole.
+   */
   #baseFor({ readsPatches, theirs, sent }: TreeLink, version: VersionId): VersionId | null {
     const base = sent !== null && isLater(sent, theirs) ? sent : theirs;
     return readsPatches && base.seq > 0 && isLater(version, base) ? base : null;
   }
 
   /**
-   * Whether to send the newest payload over this link now. Long payloads are announced first and sent after a graft,
-   * or in answer to a hello that followed the announcement.
+   * Whether to send the newest payload over this link now. Long payloads are announced first and sent after a
+   * graft, or in answer to a hello that followed the announcement.
    */
   #shouldSend(link: TreeLink, trigger: 'verified' | 'greeting' | 'hello'): boolean {
     const { version, lineBytes, patch } = this.state.newest;
@@ -925,12 +975,18 @@ function hasLongPayloads({ newest, announceFirstBytes }: TreeState): boolean {
 }
 
 // g[impl gossip.patch-first]
-/** The leader and a hub have a new payload before most of their peers, so an announcement would seldom save a copy. */
+/**
+ * The leader and a hub have a new payload before most of their peers, so an announcement would seldom save a
+ * copy.
+ */
 function isFirstToHave({ claim, links }: TreeState): boolean {
   return claim?.role === 'leader' || links.length > leaderLinksMax;
 }
 
-/** The tree has needed no repair for a long time. Announcements of long payloads are never delayed, because new links depend on them. */
+/**
+ * The tree has needed no repair for a long time. Announcements of long payloads are never delayed, because
+ * new links depend on them.
+ */
 function isCalm(state: TreeState): boolean {
   return state.quietRounds > quietRoundsMin && !hasLongPayloads(state);
 }
@@ -954,7 +1010,10 @@ export function isStaying({ boot, retiring }: TreeLink): boolean {
 }
 
 // g[impl leader.recovery]
-/** A member sent the leader its own payload. The leader stores it first, and the next round of announcements sends it. */
+/**
+ * A member sent the leader its own payload. The leader stores it first, and the next round of announcements
+ * sends it.
+ */
 function isTakenBack({ claim, fingerprint }: TreeState, event: PayloadVerified): boolean {
   if (claim?.role !== 'leader' || event.fingerprint === fingerprint) return false;
   return isSameTermChain(event.offer.version, claim.version);
@@ -966,8 +1025,8 @@ function staysInGrove({ boot, fingerprint }: TreeLink, { membersRemoved }: Paylo
 }
 
 /**
- * Whether the peer delivered the payload, over this link or another one. The boot number has to match, because a
- * restarted process may have lost the payload. A parked payload records only its sender's key.
+ * Whether the peer delivered the payload, over this link or another one. The boot number has to match,
+ * because a restarted process may have lost the payload. A parked payload records only its sender's key.
  */
 function hasDelivered(link: TreeLink, { fingerprint, boot }: PayloadVerified): boolean {
   return fingerprint === link.fingerprint && (boot === null || boot === link.boot);
@@ -975,8 +1034,8 @@ function hasDelivered(link: TreeLink, { fingerprint, boot }: PayloadVerified): b
 
 // g[impl gossip.swap]
 /**
- * The lazy link that announced the payload before the eager link delivered it: the one that was grafted, or else the
- * first announcer. An eager link outside the tree would only announce the next long payload as well.
+ * The lazy link that announced the payload before the eager link delivered it: the one that was grafted, or
+ * else the first announcer. An eager link outside the tree would only announce the next long payload as well.
  */
 function nearerThanSender({ asked, announcers }: Search, arrived: VersionId): Announcer | undefined {
   const ways: readonly Coming[] = asked === null ? ['over-another'] : ['over-another', 'over-either'];

@@ -1,4 +1,6 @@
-/** The broadcast tree and the route of reports as one node sees them: plain JSON, for the inspector to draw. */
+/**
+ * The broadcast tree and the route of reports as one node sees them: plain JSON, for the inspector to draw.
+ */
 
 import { type Holdings, informedLinks, nextHopOf } from '../reports/next-hop.ts';
 import { isLeading } from '../reports/relay-part.ts';
@@ -9,7 +11,10 @@ import { isStaying, sameVersion, type TreeLink, type TreeState } from './broadca
 export interface TreeView {
   /** Of the newest verified version. */
   readonly seq: number;
-  /** The peer that delivered that version; this node if it published the version, null if it read it from its disk. */
+  /**
+   * The peer that delivered that version; this node if it published the version, null if it read it from its
+   * disk.
+   */
   readonly from: string | null;
   readonly links: readonly {
     readonly linkId: string;
@@ -72,7 +77,8 @@ export function routeViewOf(relay: RelayState, holdings?: Holdings): RouteView {
   const hop = nextHopOf(relay, holdings);
   const informed = new Set(informedLinks(relay));
   const handed = relay.routing.handed.filter(({ age }) => age !== 'late');
-  // A member keeps the reports that once passed through it, although their authors may have chosen another route since.
+  // A member keeps the reports that once passed through it, although their authors may have chosen another
+  // route since.
   const seqMin = isLeading(relay) ? 0 : (relay.known.get(relay.fingerprint)?.report.seq ?? 0);
   const passing = relay.known.filter((author, { report }) => author !== leader && report.seq >= seqMin);
   return {

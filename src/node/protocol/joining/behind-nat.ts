@@ -14,7 +14,10 @@ export function isPrivateAddress(text: string): boolean {
   return address !== null && (address.kind !== 'unicast' || privateIp.test(address.ip));
 }
 
-/** Whether a link from `source` may have come in through the NAT mapping of this node's own dial, as that of a restarted hub does. */
+/**
+ * Whether a link from `source` may have come in through the NAT mapping of this node's own dial, as that of a
+ * restarted hub does.
+ */
 export function mayHavePassedNat(source: string, ownAddresses: readonly string[]): boolean {
   return !isPrivateAddress(source) && ownAddresses.every(isPrivateAddress);
 }

@@ -1,4 +1,7 @@
-/** Adds machines that came with an enrolment token to the members, each under a label that no group has and no member ever had. */
+/**
+ * Adds machines that came with an enrolment token to the members, each under a label that no group has and no
+ * member ever had.
+ */
 import { labelCharactersMax } from '../limits.ts';
 import { labelProblem } from '../payload/names.ts';
 import type { Member, Newcomer } from '../types.ts';
@@ -7,8 +10,9 @@ const fallbackLabel = 'node';
 
 // g[impl enrolment.labels] g[impl enrolment.together]
 /**
- * All members afterwards. Newcomers beyond `membersMax` are left out, and those who are members already keep their label. `reserved`: names
- * of groups, and former labels. `skipsGaps`: that list may be incomplete, so a number below the highest one in use counts as reserved.
+ * All members afterwards. Newcomers beyond `membersMax` are left out, and those who are members already keep
+ * their label. `reserved`: names of groups, and former labels. `skipsGaps`: that list may be incomplete, so a
+ * number below the highest one in use counts as reserved.
  */
 export function withNewcomers(
   members: readonly Member[],

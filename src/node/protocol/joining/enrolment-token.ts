@@ -1,6 +1,6 @@
 /**
- * The token that lets new machines into a grove without a typed fingerprint: `grovetoken1:` + the secret with its
- * checksum + `.` + the body of an invite. Unlike an invite it is secret.
+ * The token that lets new machines into a grove without a typed fingerprint: `grovetoken1:` + the secret with
+ * its checksum + `.` + the body of an invite. Unlike an invite it is secret.
  */
 
 import { sha256Hex } from '../crypto/hash.ts';
@@ -33,7 +33,9 @@ export function encodeEnrolmentToken({ secret, invite }: EnrolmentToken): string
 }
 
 // g[impl enrolment.token]
-/** Finds the token in what somebody pasted or saved. The reason of a refusal is a sentence for the operator. */
+/**
+ * Finds the token in what somebody pasted or saved. The reason of a refusal is a sentence for the operator.
+ */
 export function decodeEnrolmentToken(text: string): Result<EnrolmentToken, string> {
   const compact = text.length > pastedCharactersMax ? '' : compactPaste(text);
   const found = [...compact.matchAll(/grovetoken1:/gi)]
@@ -51,7 +53,9 @@ export function hasEnrolmentToken(text: string): boolean {
   return /grovetoken1:/i.test(compactPaste(text.slice(0, pastedCharactersMax))) && !decodeInvite(text).ok;
 }
 
-/** Reads the token at the beginning of `text`. Its invite ends with a JSON object, and other text may follow. */
+/**
+ * Reads the token at the beginning of `text`. Its invite ends with a JSON object, and other text may follow.
+ */
 function readToken(text: string): Result<EnrolmentToken, string> {
   const head = text.slice(0, secretCharacters);
   const bytes = text[secretCharacters] === '.' ? decodeBase64url(head) : null;

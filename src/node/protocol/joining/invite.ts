@@ -49,7 +49,10 @@ export const invitePrefix = 'grove1:';
 const checksumDigits = 8;
 
 // g[impl payload.invite-names]
-/** One line of ASCII without spaces. Throws on an invite that `decodeInvite` would refuse: that is our own mistake. */
+/**
+ * One line of ASCII without spaces. Throws on an invite that `decodeInvite` would refuse: that is our own
+ * mistake.
+ */
 export function encodeInvite(invite: Invite): string {
   const checked = checkWritten(invite);
   if (!checked.ok) throw new Error(`an invite cannot be written: ${checked.reason.message}`);
@@ -58,7 +61,10 @@ export function encodeInvite(invite: Invite): string {
 }
 
 // g[impl payload.invite] g[impl payload.invite-found]
-/** Finds the invitation in what an operator pasted: a mail, a chat, the whole line that `grove invite` printed. */
+/**
+ * Finds the invitation in what an operator pasted: a mail, a chat, the whole line that `grove invite`
+ * printed.
+ */
 export function decodeInvite(text: string): InviteResult {
   if (text.length > pastedCharactersMax)
     return refuse('too_long', 'this is too long to look for an invite in: copy only the invite');
@@ -102,7 +108,10 @@ function withoutInvite(compact: string): InviteResult {
       );
 }
 
-/** Reads the invite at the beginning of `text`. The end of its JSON object separates the invite from pasted text behind it. */
+/**
+ * Reads the invite at the beginning of `text`. The end of its JSON object separates the invite from pasted
+ * text behind it.
+ */
 function readInvite(text: string): InviteResult {
   const [body = ''] = /^[A-Za-z0-9_-]*/.exec(text.slice(0, inviteCharactersMax)) ?? [];
   const characters = lengthOfObject(body);
@@ -119,7 +128,10 @@ function readInvite(text: string): InviteResult {
   return invite === null ? damaged() : checkWritten(invite);
 }
 
-/** The number of base64url characters of the JSON object at the beginning of `text`; null when the object is cut off. */
+/**
+ * The number of base64url characters of the JSON object at the beginning of `text`; null when the object is
+ * cut off.
+ */
 function lengthOfObject(text: string): number | null {
   // Base64url decodes groups of four characters: fill up the last group.
   const bytes = decodeBase64url(text.padEnd(Math.ceil(text.length / 4) * 4, 'A')) ?? new Uint8Array();
@@ -143,7 +155,10 @@ function refuseTwo(first: Invite, second: Invite): InviteResult {
   return refuse('ambiguous', `there are two invites in this, to ${one} and to ${other}: copy one of them`);
 }
 
-/** Where an invite says to dial. Names first: they outlast IP addresses, and one that nobody knows costs a moment. */
+/**
+ * Where an invite says to dial. Names first: they outlast IP addresses, and one that nobody knows costs a
+ * moment.
+ */
 export function invitersOf({ inviters, names = [] }: Invite): readonly PeerTarget[] {
   return [...names, ...inviters];
 }

@@ -1,6 +1,7 @@
 /**
- * An enrolment that a member passes on to a leader which cannot be dialled. The machine signs its request and seals it for the
- * leader, and the leader signs its answer, so the member in between learns no secret and can change nothing.
+ * An enrolment that a member passes on to a leader which cannot be dialled. The machine signs its request and
+ * seals it for the leader, and the leader signs its answer, so the member in between learns no secret and can
+ * change nothing.
  */
 
 import { sha256Hex } from '../crypto/hash.ts';
@@ -39,7 +40,10 @@ export const sealedRequestCharactersMax = 1_024;
 const context = { info: utf8Bytes('bes.grove/enrol-seal/v1') };
 
 // g[impl enrolment.sealed]
-/** `request`: the JSON text that the machine would send the leader directly. `ephemeral`: 32 fresh random bytes. */
+/**
+ * `request`: the JSON text that the machine would send the leader directly. `ephemeral`: 32 fresh random
+ * bytes.
+ */
 export function sealEnrolment(
   request: string,
   machine: Signing,

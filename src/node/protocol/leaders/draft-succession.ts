@@ -1,6 +1,6 @@
 /**
- * Drafts changes of the present or next leader. A leader signs the grants of its standbys. A standby, a former
- * leader, or a node with a signed recovery can begin the next term.
+ * Drafts changes of the present or next leader. A leader signs the grants of its standbys. A standby, a
+ * former leader, or a node with a signed recovery can begin the next term.
  */
 
 import { assert } from '../assert.ts';
@@ -139,7 +139,10 @@ function handOver(
 }
 
 // g[impl terms.one-hand-over]
-/** Both members would have rank 0. Each would lead by itself, and the smaller fingerprint would win whenever the two met. */
+/**
+ * Both members would have rank 0. Each would lead by itself, and the smaller fingerprint would win whenever
+ * the two met.
+ */
 function refuseSecondHandOver(current: Payload, { leader_fp, recovery }: Standby): Refused {
   const label = shownMember(current, leader_fp);
   const withdraw = run(step('grove standby remove', { fingerprint: leader_fp, label }));
@@ -170,8 +173,8 @@ function nameRecoveryKey(current: Payload, key: string, signer: TermsSigner): Su
 }
 
 /**
- * The new issue number invalidates earlier takeovers by standbys that do not know the recovery key, because members
- * that know it refuse their payloads.
+ * The new issue number invalidates earlier takeovers by standbys that do not know the recovery key, because
+ * members that know it refuse their payloads.
  */
 function withRecoveryKey(current: Payload, key: string, signer: TermsSigner): Succession {
   return { ...reissued(current, current.standby ?? [], signer), recovery_key: key };
@@ -292,7 +295,10 @@ function grantFor(
   return { rank, leader_fp, grant };
 }
 
-/** The leader's own chain. The founder's payloads need not name it, but those with standbys do: the next chain begins with it. */
+/**
+ * The leader's own chain. The founder's payloads need not name it, but those with standbys do: the next chain
+ * begins with it.
+ */
 function chainOf({ terms }: Payload, { publicKey }: TermsSigner): Terms {
   return terms ?? [{ leader_key: publicKey }];
 }

@@ -1,6 +1,7 @@
 /**
- * Finds the keys that can take a grove without a grant of its leader. The order of payloads favours the senior key, so
- * a former leader, and a standby whose grant from an earlier leader ranks better, can lead until a recovery.
+ * Finds the keys that can take a grove without a grant of its leader. The order of payloads favours the
+ * senior key, so a former leader, and a standby whose grant from an earlier leader ranks better, can lead
+ * until a recovery.
  */
 import { assert } from '../assert.ts';
 import { fingerprintOfKey } from '../crypto/keys.ts';

@@ -1,4 +1,7 @@
-/** The text that keeps a grove's recovery key: a file or a sheet of paper, written by the command line and by the page. */
+/**
+ * The text that keeps a grove's recovery key: a file or a sheet of paper, written by the command line and by
+ * the page.
+ */
 import { isHex } from '../encoding/hex.ts';
 
 const keyPrefix = 'grove-recovery:';
@@ -14,7 +17,10 @@ export function recoveryKeyFileText(seed: string): string {
   ].join('\n');
 }
 
-/** The seed in such a text; null when there is none. Typed from paper it may have capitals, and blanks between its digits. */
+/**
+ * The seed in such a text; null when there is none. Typed from paper it may have capitals, and blanks between
+ * its digits.
+ */
 export function seedInRecoveryKeyFile(text: string): string | null {
   const [, written = ''] = /grove-recovery:([0-9a-f\s-]*)/i.exec(text) ?? [];
   const [word = ''] = written.toLowerCase().trimStart().split(/\s/, 1);
@@ -24,7 +30,10 @@ export function seedInRecoveryKeyFile(text: string): string | null {
 
 export const recoveryKeyFileRule = `a recovery key is a word that begins with ${keyPrefix}`;
 
-/** In the data directory of the node that made the key. The name has the grove in it, so that a node that changes groves neither loses a key nor uses one twice. */
+/**
+ * In the data directory of the node that made the key. The name has the grove in it, so that a node that
+ * changes groves neither loses a key nor uses one twice.
+ */
 export function recoveryKeyFileName(groveId: string): string {
   return `recovery-${groveId}.key`;
 }

@@ -1,22 +1,30 @@
 /**
  * Whether the grove's recovery key still lies on the node that made it.
  *
- * The problem: `standby add` makes the key on the leader, and the key can never be replaced. If that machine is lost first, its
- * successor must know that nobody has the key. The payload does not record where the key is.
+ * The problem: `standby add` makes the key on the leader, and the key can never be replaced. If that machine
+ * is lost first, its successor must know that nobody has the key. The payload does not record where the key
+ * is.
  *
- * The idea: every node keeps a note. A payload that brings the key together with a new grant shows that the leader made it. A node
- * that joined later, or missed versions, learns the truth from the leader's report, and the leader learns from the keeper's report
- * that the key has left. A key that has left once is out for good, so no late report can raise the problem again.
+ * The idea: every node keeps a note. A payload that brings the key together with a new grant shows that the
+ * leader made it. A node that joined later, or missed versions, learns the truth from the leader's report,
+ * and the leader learns from the keeper's report that the key has left. A key that has left once is out for
+ * good, so no late report can raise the problem again.
  */
 import { leaderAndStandbys } from '../payload/member-list.ts';
 import { isFingerprint } from '../payload/names.ts';
 import type { Json, Payload } from '../types.ts';
 
-/** `unknown`: this node joined after the key was made, and has not learned where it is. A type and no interface, so that it counts as JSON. */
+/**
+ * `unknown`: this node joined after the key was made, and has not learned where it is. A type and no
+ * interface, so that it counts as JSON.
+ */
 export type RecoveryKeyPlace = 'out' | 'unknown' | { readonly keeper: string };
 
 // g[impl terms.key-place]
-/** `next` is this node's first payload with the recovery key; `current` is the node's previous payload, if any. */
+/**
+ * `next` is this node's first payload with the recovery key; `current` is the node's previous payload, if
+ * any.
+ */
 export function placeOfNewKey(current: Payload | null, next: Payload): RecoveryKeyPlace {
   if (current === null) return 'unknown';
   const couldLead = leaderAndStandbys(current);

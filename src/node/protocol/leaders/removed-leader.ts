@@ -1,6 +1,7 @@
 /**
- * Notices that a removed key has taken the grove. Members have to follow such a key, because no order of payloads tells a thief from
- * a rightful leader that a thief had removed. So they follow, and raise an alarm that only the operator's recovery key ends.
+ * Notices that a removed key has taken the grove. Members have to follow such a key, because no order of
+ * payloads tells a thief from a rightful leader that a thief had removed. So they follow, and raise an alarm
+ * that only the operator's recovery key ends.
  */
 import { fingerprintOfKey } from '../crypto/keys.ts';
 import type { Payload } from '../types.ts';
@@ -17,14 +18,23 @@ export interface RemovedLeader {
   readonly fingerprint: string;
   readonly label: string | null;
   readonly removedAtSeq: number;
-  /** The grove had no recovery key when this key took it, or this key may have made it. A recovery then proves nothing. */
+  /**
+   * The grove had no recovery key when this key took it, or this key may have made it. A recovery then proves
+   * nothing.
+   */
   readonly mayHaveRecoveryKey: boolean;
-  /** It came by a recovery. That may be the operator's, on a member that a thief had removed, but no node can tell. */
+  /**
+   * It came by a recovery. That may be the operator's, on a member that a thief had removed, but no node can
+   * tell.
+   */
   readonly hasRecovered: boolean;
 }
 
 // g[impl removal.recovery-key-origin]
-/** `next` is this node's first payload with the recovery key; `current` is the node's previous payload, if any. */
+/**
+ * `next` is this node's first payload with the recovery key; `current` is the node's previous payload, if
+ * any.
+ */
 export function recoveryKeyOrigin(current: Payload | null, next: Payload): RecoveryKeyOrigin {
   const chain = chainOf(next);
   const from = current === null ? 0 : Math.max(0, sharedTerms(current, next) - 1);
@@ -54,7 +64,8 @@ export function removedLeaderAfter(
     const removedAtSeq = memory.removedAtSeq(fingerprint);
     if (removedAtSeq === undefined) continue;
     const origin = memory.keyOrigin();
-    // The operator has the key that the first leader made. A recovery on that node is expected only if a standby had taken the grove from it.
+    // The operator has the key that the first leader made. A recovery on that node is expected only if a
+    // standby had taken the grove from it.
     const isOperators = origin?.first === fingerprint && (!isRecovery || wasTakenFrom(fingerprint, current));
     const mayHaveRecoveryKey = origin === null || (origin.leaders.includes(fingerprint) && !isOperators);
     const label = next.members.find(({ fp }) => fp === fingerprint)?.label ?? null;
@@ -78,7 +89,10 @@ function hasEnded(
   return !chainOf(next).includes(fingerprint) && !next.members.some(({ fp }) => fp === fingerprint);
 }
 
-/** The leaders of `next` that did not get the grove from the leader of `current`. That leader may have invited a removed key again. */
+/**
+ * The leaders of `next` that did not get the grove from the leader of `current`. That leader may have invited
+ * a removed key again.
+ */
 function usurpers(current: Payload, next: Payload): readonly string[] {
   const shared = sharedTerms(current, next);
   const ended = current.terms?.[shared];

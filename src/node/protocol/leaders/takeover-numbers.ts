@@ -1,6 +1,7 @@
 /**
- * A takeover leaves version numbers out. The former leader may have used the next ones for versions that the new leader lacks, and a
- * client that has read such a version must not find its number again: `expect_seq` would pass on other content.
+ * A takeover leaves version numbers out. The former leader may have used the next ones for versions that the
+ * new leader lacks, and a client that has read such a version must not find its number again: `expect_seq`
+ * would pass on other content.
  */
 import type { Change, Payload } from '../types.ts';
 
@@ -20,17 +21,26 @@ export function numbersLeftOut(current: Payload, change: Change, own: string | u
   return gapStep * (1 + (place < 0 ? standby.length : place));
 }
 
-/** Whether two numbers of one line of versions are far enough apart for a takeover to have left out numbers between them. */
+/**
+ * Whether two numbers of one line of versions are far enough apart for a takeover to have left out numbers
+ * between them.
+ */
 export function hasRoomForGap(before: number, after: number): boolean {
   return after - before > gapStep;
 }
 
-/** Whether no version was published between two numbers. A node may also have missed just so many, so this is no proof. */
+/**
+ * Whether no version was published between two numbers. A node may also have missed just so many, so this is
+ * no proof.
+ */
 export function isNextSeq(before: number, after: number): boolean {
   return after > before && (after - before - 1) % gapStep === 0;
 }
 
-/** Whether no version was published between the two. Numbers are left out only where the leader or its grants change. */
+/**
+ * Whether no version was published between the two. Numbers are left out only where the leader or its grants
+ * change.
+ */
 export function isNextVersion(before: Payload, after: Payload): boolean {
   const isSameTerm = before.leader_fp === after.leader_fp && before.issue === after.issue;
   return isSameTerm ? after.seq === before.seq + 1 : isNextSeq(before.seq, after.seq);

@@ -1,19 +1,22 @@
 /**
  * Proves who leads a grove.
  *
- * A member may be off for months while the leader changes several times, and when it returns it may reach only one peer. There is no quorum
- * that it could ask. So every payload carries its own proof: a chain of terms. A term is one leader's time in office.
+ * A member may be off for months while the leader changes several times, and when it returns it may reach
+ * only one peer. There is no quorum that it could ask. So every payload carries its own proof: a chain of
+ * terms. A term is one leader's time in office.
  *
- * A leader signs a grant for each standby in advance: a statement that this key may lead next. A standby that takes over adds a term with
- * its grant to the chain. If A founded the grove, and B and then C took over, the chain is: A; B with A's grant; C with B's grant. A member
- * that knows only A's key can verify all of it. The operator's recovery key can sign a new first term, which ends every older chain.
+ * A leader signs a grant for each standby in advance: a statement that this key may lead next. A standby that
+ * takes over adds a term with its grant to the chain. If A founded the grove, and B and then C took over, the
+ * chain is: A; B with A's grant; C with B's grant. A member that knows only A's key can verify all of it. The
+ * operator's recovery key can sign a new first term, which ends every older chain.
  *
- * Two standbys may take over at the same time, so chains need an order. Each grant has two numbers. The issue is raised when the leader
- * withdraws all its earlier grants. The rank decides between two grants of one issue. `termChainOf` writes the numbers of a chain into one text,
- * the term chain. `payload-order.ts` compares payloads by their term chains first, and then by their versions.
+ * Two standbys may take over at the same time, so chains need an order. Each grant has two numbers. The issue
+ * is raised when the leader withdraws all its earlier grants. The rank decides between two grants of one
+ * issue. `termChainOf` writes the numbers of a chain into one text, the term chain. `payload-order.ts`
+ * compares payloads by their term chains first, and then by their versions.
  *
- * What must always hold: a chain verifies from the founder's key or the recovery key alone, and a grant is valid only in the grove and on
- * the chain for which it was signed.
+ * What must always hold: a chain verifies from the founder's key or the recovery key alone, and a grant is
+ * valid only in the grove and on the chain for which it was signed.
  */
 
 import { sha256Hex } from '../crypto/hash.ts';
@@ -40,7 +43,10 @@ interface MalformedField {
 }
 
 // g[impl terms.optional]
-/** Reads the fields about terms, all of them optional. Checks their form; signatures are checked by `verifyTerms`. */
+/**
+ * Reads the fields about terms, all of them optional. Checks their form; signatures are checked by
+ * `verifyTerms`.
+ */
 export function readSuccession(payload: JsonObject): Result<Succession, MalformedField> {
   const { issue, after, standby, terms, recovery_key, now } = payload;
   // Most groves have no terms, and their payloads lack all of these fields.
@@ -112,7 +118,9 @@ export function successionOf({ issue, after, standby, terms, recovery_key, now }
   };
 }
 
-/** What orders a payload before its number. The fields were read, and the last of its terms is the leader's. */
+/**
+ * What orders a payload before its number. The fields were read, and the last of its terms is the leader's.
+ */
 export function termChainOf({ issue = 1, terms }: Succession): string | undefined {
   if (terms === undefined)
     return issue === 1 ? undefined : formatTermChain({ recovery: null, steps: [last(issue)] });
@@ -164,7 +172,8 @@ export function branchedFrom(current: Succession, next: Succession): VersionId |
     return term.after ?? null;
   }
   if (isAcrossRecovery(current, next)) return null;
-  // Where `current` has a further term, that term names the issue on which it was granted. The same issue is no branch.
+  // Where `current` has a further term, that term names the issue on which it was granted. The same issue is
+  // no branch.
   const { issue = 1 } = (ours[next.terms?.length ?? 1] as NextTerm | undefined) ?? current;
   return (next.issue ?? 1) > issue ? (next.after ?? null) : null;
 }
@@ -187,14 +196,17 @@ export function beginnersOf(leaderFingerprint: string, succession: Succession): 
 type Verify = PayloadVerifier['verify'];
 
 // g[impl terms.who-may-sign]
-/** Verifies the whole chain: each leader's term was granted by the previous one, starting from a pinned key. */
+/**
+ * Verifies the whole chain: each leader's term was granted by the previous one, starting from a pinned key.
+ */
 export function verifyTerms(groveId: string, terms: Terms, pins: TermsPins, verify: Verify): boolean {
   const [first, ...others] = terms;
   if (first.recovery === undefined) {
     if (pins.founder !== null && fingerprintOfKey(first.leader_key) !== pins.founder) return false;
   } else if (pins.founder !== null || pins.recoveryKey !== null) {
     // g[impl recovery.join-by-address]
-    // A node that joins by address pins neither. The leader that its operator named is in the chain, and vouches for the start.
+    // A node that joins by address pins neither. The leader that its operator named is in the chain, and
+    // vouches for the start.
     const { recovery, leader_key, grant } = first;
     const signed = recoveryBytes({ groveId, recovery, leaderFingerprint: fingerprintOfKey(leader_key) });
     if (pins.recoveryKey === null || grant === undefined || !verify(grant, signed, pins.recoveryKey))

@@ -1,4 +1,7 @@
-/** The members, params and secrets that a recovery, or a grove that is founded again, takes from an earlier payload. */
+/**
+ * The members, params and secrets that a recovery, or a grove that is founded again, takes from an earlier
+ * payload.
+ */
 import { levelsOfMembers } from '../levels/level-members.ts';
 import { mapTrials, withLevels } from '../levels/places.ts';
 import { isParamKind } from '../payload/names.ts';
@@ -26,7 +29,10 @@ export function withoutUnknownParts(payload: Payload): Payload {
   );
 }
 
-/** The payload without these members. The grove key is wrapped in the order of the members, so its list shrinks too. */
+/**
+ * The payload without these members. The grove key is wrapped in the order of the members, so its list
+ * shrinks too.
+ */
 export function withoutListing(payload: Payload, gone: readonly string[]): Payload {
   const stays = payload.members.map(({ fp }) => !gone.includes(fp));
   const members = payload.members.filter((_, index) => stays[index]);

@@ -3,7 +3,10 @@ import { isFingerprint } from '../payload/names.ts';
 import type { Group, GroupEdit, Member, Place, Trial, Value } from '../types.ts';
 import { byPlace, type DraftLevels, inPlaceOrder, isSealed, mapTrials, usesLevels } from './places.ts';
 
-/** The groups after the edits. Names that differ in letter case only are one group. An unchanged list stays the same object. */
+/**
+ * The groups after the edits. Names that differ in letter case only are one group. An unchanged list stays
+ * the same object.
+ */
 export function editedGroups(
   groups: readonly Group[] | undefined,
   edits: readonly GroupEdit[],
@@ -29,7 +32,10 @@ export function joining(fingerprint: string, groups: readonly string[] = []): re
 }
 
 // g[impl levels.replacement]
-/** Gives the groups and own values of replaced members to their successor, whose own values win. The successor joins no trial. */
+/**
+ * Gives the groups and own values of replaced members to their successor, whose own values win. The successor
+ * joins no trial.
+ */
 export function passedOn(
   { groups, values, ...trials }: DraftLevels,
   replaced: readonly string[],

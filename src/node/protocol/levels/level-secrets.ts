@@ -1,6 +1,6 @@
 /**
- * Secrets of groups, of members and under trial. Each has a key of its own, wrapped for the members of its level and for
- * whoever may lead. Every draft brings these readers up to date.
+ * Secrets of groups, of members and under trial. Each has a key of its own, wrapped for the members of its
+ * level and for whoever may lead. Every draft brings these readers up to date.
  */
 
 import { assert } from '../assert.ts';
@@ -60,7 +60,10 @@ export function hasText(
 }
 
 // g[impl levels.secret-readers]
-/** Takes the keys from those who are no readers any more, and wraps them for new readers whose public keys are known. */
+/**
+ * Takes the keys from those who are no readers any more, and wraps them for new readers whose public keys are
+ * known.
+ */
 export function withReaders(payload: Payload, sealer: SecretSealer | undefined): Payload {
   const outdated = new Set<Value>(withOtherReaders(payload));
   if (outdated.size === 0) return payload;
@@ -117,7 +120,10 @@ const withOtherReaders = memoized((payload: Payload) => {
   });
 });
 
-/** Outside trials, the readers of a member's own secret change only with the leaders. These are the leaders under which it had all keys. */
+/**
+ * Outside trials, the readers of a member's own secret change only with the leaders. These are the leaders
+ * under which it had all keys.
+ */
 const servedUnder = new WeakMap<SealedValue, string>();
 
 /** Fingerprints of the members that are to have the key of one of `levelSecrets`. */
@@ -147,14 +153,20 @@ function lackingOf(readers: ReadonlySet<string>, keys: readonly WrappedKey[] = [
   return [...readers].filter((fp) => !served.has(fp));
 }
 
-/** The keys of `levelSecrets` that the leader has yet to wrap, because it did not know the reader's public key. */
+/**
+ * The keys of `levelSecrets` that the leader has yet to wrap, because it did not know the reader's public
+ * key.
+ */
 export function awaitedKeys(payload: Payload): readonly { readonly fp: string; readonly place: string }[] {
   return unservedSecrets(payload).flatMap(({ secret, lacking }) =>
     lacking.map((fp) => ({ fp, place: placeKey(secret) })),
   );
 }
 
-/** The `levelSecrets` that have other readers than keys, each with the fingerprints of the readers without a key. */
+/**
+ * The `levelSecrets` that have other readers than keys, each with the fingerprints of the readers without a
+ * key.
+ */
 export const unservedSecrets = memoized((payload: Payload) =>
   withOtherReaders(payload).map((secret) => ({
     secret,
@@ -187,7 +199,10 @@ export function awaitsKey(payload: Payload, secret: SealedValue, fingerprint: st
 }
 
 // g[impl levels.no-lower-level]
-/** The text of a secret on any level, or why this node cannot have it, to end a sentence that begins with the param. */
+/**
+ * The text of a secret on any level, or why this node cannot have it, to end a sentence that begins with the
+ * param.
+ */
 export function openValue(payload: Payload, secret: SealedValue, own: OwnKey): Result<string, string> {
   if (secret.for === undefined) return openSecret(payload, secret.name, own);
   if (awaitsKey(payload, secret, own.fingerprint)) return { ok: false, reason: keyIsAwaited };
@@ -196,8 +211,9 @@ export function openValue(payload: Payload, secret: SealedValue, own: OwnKey): R
 
 // g[impl levels.carried]
 /**
- * The values of groups and members for a grove that replaces `from`; a trial stays behind. A secret that this node cannot open
- * keeps its place without any key, so that no member falls back to the value of a lower level.
+ * The values of groups and members for a grove that replaces `from`; a trial stays behind. A secret that this
+ * node cannot open keeps its place without any key, so that no member falls back to the value of a lower
+ * level.
  */
 export function* carryValuesInSteps(
   from: Payload,

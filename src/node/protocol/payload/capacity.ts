@@ -1,10 +1,12 @@
 /**
  * The capacity of a grove: the size up to which its leader lets a payload grow.
  *
- * It is a field of the payload, so it is signed and outlives a change of leaders. A node that joins, heals or was off does not
- * have that field yet, so a line with a payload names the capacity at its start. The leader's roster proves it (`roster.ts`).
+ * It is a field of the payload, so it is signed and outlives a change of leaders. A node that joins, heals or
+ * was off does not have that field yet, so a line with a payload names the capacity at its start. The
+ * leader's roster proves it (`roster.ts`).
  *
- * What must always hold: a grove at the default capacity has no such field, and has the bounds of `limits.ts`.
+ * What must always hold: a grove at the default capacity has no such field, and has the bounds of
+ * `limits.ts`.
  */
 import { isHex } from '../encoding/hex.ts';
 import { isObject } from '../encoding/strict-json.ts';

@@ -1,8 +1,9 @@
 /**
- * The leader's record of changes made by hand. The next params file may predate them, and must not silently undo them.
+ * The leader's record of changes made by hand. The next params file may predate them, and must not silently
+ * undo them.
  *
- * Each draft derives the next record from the one before. The leader stores it with the version, and `file-record-copy.ts` puts a part
- * of it into the version for the next leader.
+ * Each draft derives the next record from the one before. The leader stores it with the version, and
+ * `file-record-copy.ts` puts a part of it into the version for the next leader.
  *
  * What must always hold: nothing in the record is derived from the text of a secret.
  */
@@ -38,7 +39,10 @@ export const seatedMember = ({ name }: Place) => (name.startsWith('@') ? name.sl
 
 export const stateOfText = (text: string) => shortDigest(sha256Hex(utf8Bytes(text)));
 export const isEmptyState = (state: string) => state.startsWith('-');
-/** For the state of a secret (`#` and a number), the version that holds the secret. Undefined for any other state. */
+/**
+ * For the state of a secret (`#` and a number), the version that holds the secret. Undefined for any other
+ * state.
+ */
 export const versionOfSecret = (state: string) =>
   state.startsWith('#') ? Number(state.slice(1)) : undefined;
 export const takenBackKey = (one: TakenBack) => `${one.was} ${placeKey(one)}`;
@@ -181,7 +185,8 @@ function takenBackAfter(known: readonly TakenBack[], step: RecordStep): readonly
       return { ...one, ...(member === undefined ? { on: successor } : seatOf(successor, level)) };
     })
     .filter((one) => !isBack(one));
-  // A password that was plain text by mistake may be a secret now, and its digest would let every member test guesses.
+  // A password that was plain text by mistake may be a secret now, and its digest would let every member test
+  // guesses.
   const secrets = new Set([
     ...allSecretNames(after),
     ...trialsOf(after).flatMap(({ set }) => set.filter(isSealed).map(({ name }) => name)),
@@ -224,8 +229,8 @@ function successors({ before, after }: RecordStep): (level: string) => string | 
 }
 
 /**
- * Each version gets an equal share, and within it each param. The newest comes first. One entry is enough to stop a file that still
- * has a whole commit, so the undo of a large commit must not push out a single value.
+ * Each version gets an equal share, and within it each param. The newest comes first. One entry is enough to
+ * stop a file that still has a whole commit, so the undo of a large commit must not push out a single value.
  */
 export function mostTelling(all: readonly TakenBack[], max: number): readonly TakenBack[] {
   if (all.length <= max) return all;

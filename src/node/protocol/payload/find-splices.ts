@@ -1,11 +1,13 @@
 /**
  * Finds the splices that turn one canonical payload into the next.
  *
- * Members pay for every byte, so a patch should be as long as the change and not as long as the unchanged params between two changes.
- * The search follows the structure of the JSON. It pairs the fields of two objects by name and the elements of two arrays by
- * their text, compares each pair in the same way, and replaces the bytes between the pairs.
+ * Members pay for every byte, so a patch should be as long as the change and not as long as the unchanged
+ * params between two changes. The search follows the structure of the JSON. It pairs the fields of two
+ * objects by name and the elements of two arrays by their text, compares each pair in the same way, and
+ * replaces the bytes between the pairs.
  *
- * A poor pairing makes a patch longer but never wrong, because every byte lies either in a pair or between two pairs.
+ * A poor pairing makes a patch longer but never wrong, because every byte lies either in a pair or between
+ * two pairs.
  */
 import { dataViewOf } from '../encoding/bytes.ts';
 import { entriesOf, keyOf, type Range, textOf } from '../encoding/canonical-entries.ts';
@@ -21,11 +23,17 @@ type Bytes = Sides<Uint8Array> & { readonly views: Sides<DataView> };
 /** A range of the base, and the range that takes its place. */
 type Pair = Sides<Range>;
 
-/** About what one more splice costs in a line. Searching a shorter range for unchanged bytes cannot save anything. */
+/**
+ * About what one more splice costs in a line. Searching a shorter range for unchanged bytes cannot save
+ * anything.
+ */
 const spliceBytes = 16;
 
 // g[impl payload.patch]
-/** What turns the canonical bytes of `base` into those of `next`: a splice for each entry that changes, comes or goes. */
+/**
+ * What turns the canonical bytes of `base` into those of `next`: a splice for each entry that changes, comes
+ * or goes.
+ */
 export function diffCanonical(
   base: Uint8Array,
   next: Uint8Array,
@@ -57,7 +65,10 @@ function changesIn(bytes: Bytes, pair: Pair): readonly Pair[] {
   return [...changes.flat(), ...(isInCommonEnd ? [] : replaceUpTo(pair.base.end, pair.next.end))];
 }
 
-/** Walks the entries in the differing part once. An entry that goes where another one comes is paired with it, since it was probably edited. */
+/**
+ * Walks the entries in the differing part once. An entry that goes where another one comes is paired with it,
+ * since it was probably edited.
+ */
 function pairEntries(bytes: Bytes, pair: Pair, differing: Pair): readonly Pair[] {
   const keyed = (side: keyof Pair) =>
     entriesOf(bytes[side], pair[side], differing[side]).map((range) => ({
@@ -88,7 +99,10 @@ function pairEntries(bytes: Bytes, pair: Pair, differing: Pair): readonly Pair[]
   return pairs;
 }
 
-/** The two ranges without their common beginning and end, widened to whole characters. Empty when the ranges are equal. */
+/**
+ * The two ranges without their common beginning and end, widened to whole characters. Empty when the ranges
+ * are equal.
+ */
 function differingPart({ base, next, views }: Bytes, pair: Pair): readonly Pair[] {
   const shorter = Math.min(lengthOf(pair.base), lengthOf(pair.next));
   const head = commonHead(views, pair, shorter);
@@ -107,7 +121,10 @@ function differingPart({ base, next, views }: Bytes, pair: Pair): readonly Pair[
   return [{ base: { start, end }, next: { start: nextStart, end: nextEnd } }];
 }
 
-/** The number of equal bytes at the beginning. Nearly the whole payload is equal, so four bytes are compared at once. */
+/**
+ * The number of equal bytes at the beginning. Nearly the whole payload is equal, so four bytes are compared
+ * at once.
+ */
 function commonHead({ base: one, next: other }: Sides<DataView>, pair: Pair, bytesMax: number): number {
   const [start, otherStart] = [pair.base.start, pair.next.start];
   let bytes = 0;
@@ -127,7 +144,10 @@ function commonTail({ base: one, next: other }: Sides<DataView>, pair: Pair, byt
   return bytes;
 }
 
-/** Receivers take a bounded number of splices. Beyond it, only the longest unchanged stretches are left out of the patch. Many changes that lie closer than a splice costs become one. */
+/**
+ * Receivers take a bounded number of splices. Beyond it, only the longest unchanged stretches are left out of
+ * the patch. Many changes that lie closer than a splice costs become one.
+ */
 function joinNearest(changes: readonly Pair[], splicesMax: number): readonly Pair[] {
   const gaps = changes.map(({ base }, index) => ({
     index,

@@ -69,10 +69,15 @@ export type VerifiedVerdict =
   | ({ readonly kind: 'apply' } & Judged)
   | { readonly kind: 'stale'; readonly seq: number }
   | { readonly kind: 'duplicate'; readonly seq: number }
-  /** The leader signed two payloads under one number. Keep both as evidence; hold the one with the smaller hash. */
+  /**
+   * The leader signed two payloads under one number. Keep both as evidence; hold the one with the smaller
+   * hash.
+   */
   | ({ readonly kind: 'fork'; readonly keep: 'ours' | 'theirs' } & Judged)
   | ({ readonly kind: 'park'; readonly why: 'created_in_future' | 'seq_jump' } & Judged)
-  /** A valid payload for a joining node that does not list the node: it is not invited yet, or was revoked. */
+  /**
+   * A valid payload for a joining node that does not list the node: it is not invited yet, or was revoked.
+   */
   | ({ readonly kind: 'not-listed' } & Judged)
   /** While joining: older than what this node held of this grove before. */
   | ({ readonly kind: 'below-floor'; readonly floorSeq: number } & Judged)
@@ -131,7 +136,8 @@ function strangerProblem(holding: Holding, { terms }: Succession, leader: Json |
     return leader === expected ? null : 'the version names another leader than this node has';
   }
   const [first] = terms;
-  // A node that joins by address knows no recovery key: the leader that its operator named has to be in the chain.
+  // A node that joins by address knows no recovery key: the leader that its operator named has to be in the
+  // chain.
   if (first.recovery !== undefined && (recoveryKey !== null || !isJoining))
     return recoveryKey === null ? 'the leader began with a recovery key that this node does not know' : null;
   const leaders = terms.map(({ leader_key }) => fingerprintOfKey(leader_key));
@@ -143,7 +149,9 @@ function strangerProblem(holding: Holding, { terms }: Succession, leader: Json |
 }
 
 // g[impl payload.leader-key]
-/** The key to verify with: the message's when it is the pinned leader's, else the one stored at first sight. */
+/**
+ * The key to verify with: the message's when it is the pinned leader's, else the one stored at first sight.
+ */
 function leaderKeyOf(
   { leaderFingerprint, leaderKey }: Holding,
   message: VersionMessage,
@@ -175,7 +183,10 @@ interface VerifiedCandidate {
 export interface JudgeOptions {
   /** The receiver's wall clock, milliseconds since the epoch. */
   readonly now: number;
-  /** Refuses payloads older than five minutes, and parks those dated further ahead. Default: the date never matters. */
+  /**
+   * Refuses payloads older than five minutes, and parks those dated further ahead. Default: the date never
+   * matters.
+   */
   readonly strictTimestampWindow?: boolean;
   /** The newest seq this node held of the grove it joins again; 0 when it held none. */
   readonly floorSeq?: number;
@@ -189,7 +200,10 @@ export interface JudgeOptions {
   readonly limits?: PayloadLimits | undefined;
 }
 
-/** Decides on a payload whose signature was checked. A leader is judged like any member: it adopts what its key signed. */
+/**
+ * Decides on a payload whose signature was checked. A leader is judged like any member: it adopts what its
+ * key signed.
+ */
 export function judgeVerified(
   holding: Holding,
   candidate: VerifiedCandidate,

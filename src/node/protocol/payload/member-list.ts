@@ -1,6 +1,6 @@
 /**
- * Functions on lists of fingerprints. A payload lists its members in ascending order, and all derived lists keep
- * this order, so that a binary search replaces an index.
+ * Functions on lists of fingerprints. A payload lists its members in ascending order, and all derived lists
+ * keep this order, so that a binary search replaces an index.
  */
 import { shortFingerprint } from '../crypto/keys.ts';
 import { memoized } from '../memoized.ts';

@@ -75,7 +75,9 @@ export function labelProblem(label: string): string | null {
   return null;
 }
 
-/** What an app param follows to get the label of its member. No param can have this name, because of the dot. */
+/**
+ * What an app param follows to get the label of its member. No param can have this name, because of the dot.
+ */
 export const memberLabelName = 'member.label';
 
 export function isFollowable(name: string): boolean {
@@ -86,7 +88,10 @@ export function isFollowable(name: string): boolean {
 export const nameRule =
   '3 to 63 letters, digits and hyphens, beginning with a letter and not ending with a hyphen';
 
-/** `DB_HOST`, `db.host` and `db::host` become `db-host`, and `TZ` becomes `env-tz`; `dbHost` is a name already. The result may still be invalid. */
+/**
+ * `DB_HOST`, `db.host` and `db::host` become `db-host`, and `TZ` becomes `env-tz`; `dbHost` is a name
+ * already. The result may still be invalid.
+ */
 export function paramNameOf(written: string): string {
   if (isName(written) && /[a-z]/.test(written)) return written;
   const name = written
@@ -97,12 +102,18 @@ export function paramNameOf(written: string): string {
   return /^[a-z][a-z0-9]?$/.test(name) ? `env-${name}` : name;
 }
 
-/** A name that a person types is read as in a file. Blanks come from a misplaced quote, and `member.…` is meant for the label. */
+/**
+ * A name that a person types is read as in a file. Blanks come from a misplaced quote, and `member.…` is
+ * meant for the label.
+ */
 export function typedName(typed: string): string {
   return /\s|^member\./.test(typed) ? typed : nameInFile(typed);
 }
 
-/** `apply` makes `port` of a .env file's `PORT`. So a program's name in capitals stands for both params, as `maxItems` does for `max-items`. */
+/**
+ * `apply` makes `port` of a .env file's `PORT`. So a program's name in capitals stands for both params, as
+ * `maxItems` does for `max-items`.
+ */
 export function spellingsOfNames(names: readonly string[]): readonly string[] {
   const other = (name: string) =>
     /[a-z]/.test(name)
@@ -117,8 +128,8 @@ export function unprefixedName(typed: string): string {
 }
 
 /**
- * The name that a params file, a definition or a template means. These keep a valid name in capitals, which groves have. A text
- * that cannot become a name stays too, so that its refusal quotes the file.
+ * The name that a params file, a definition or a template means. These keep a valid name in capitals, which
+ * groves have. A text that cannot become a name stays too, so that its refusal quotes the file.
  */
 export function nameInFile(written: string): string {
   return isName(written) || !isName(paramNameOf(written)) ? written : paramNameOf(written);

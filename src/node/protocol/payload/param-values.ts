@@ -15,8 +15,8 @@ const emailCharactersMax = 254;
 
 // g[impl param.plain-value]
 /**
- * Normalises a value before it is stored: CRLF becomes LF, and a one-line kind drops a single trailing line end. A signed
- * app loses the blank lines after its signature. All other characters stay, including blanks.
+ * Normalises a value before it is stored: CRLF becomes LF, and a one-line kind drops a single trailing line
+ * end. A signed app loses the blank lines after its signature. All other characters stay, including blanks.
  */
 export function plainValue(kind: string, value: string): string {
   if (!value.includes('\n')) return value;
@@ -26,7 +26,10 @@ export function plainValue(kind: string, value: string): string {
   return kind !== 'multiline' && /^[^\n]*\n$/.test(text) ? text.slice(0, -1) : text;
 }
 
-/** The kind of a new param whose operator named none: text, app for a signed definition, or multiline for what no single line can hold. */
+/**
+ * The kind of a new param whose operator named none: text, app for a signed definition, or multiline for what
+ * no single line can hold.
+ */
 export function kindOfValue(value: string): ParamKind {
   if (readSignedApp(plainValue('app', value)).ok) return 'app';
   return breaksLine.test(plainValue('text', value)) ? 'multiline' : 'text';
@@ -35,7 +38,10 @@ export function kindOfValue(value: string): ParamKind {
 /** Follows the refusal of a value or a template that is too large or binary. */
 export const sourceAdvice = '. A signed app carries a large or binary file as a `source` in `render`';
 
-/** Why `value` cannot be the value of a param of this kind, to end a sentence; null when it can. Never holds the value. */
+/**
+ * Why `value` cannot be the value of a param of this kind, to end a sentence; null when it can. Never holds
+ * the value.
+ */
 export function paramValueProblem(kind: ParamKind, value: string): string | null {
   if (exceedsBytes(value, paramValueBytesMax))
     return `is longer than ${paramValueBytesMax} bytes (${paramValueBytesMax / 1_024} KiB)${sourceAdvice}`;

@@ -28,7 +28,10 @@ export interface PayloadDiff {
   /** Secrets with a value that was set since. Secrets that were only sealed again are not listed. */
   readonly secretsSet: readonly Secret[];
   readonly secretsUnset: readonly Secret[];
-  /** Changes of groups, of their and the members' values, and of the trial. Absent when neither payload has any of these. */
+  /**
+   * Changes of groups, of their and the members' values, and of the trial. Absent when neither payload has
+   * any of these.
+   */
   readonly levels?: readonly HistoryChange[];
 }
 
@@ -94,7 +97,10 @@ function diffSecrets(previous: Payload | null, next: Payload): Pick<PayloadDiff,
   };
 }
 
-/** The differences as a flat list; a new label of a member reads as its removal and addition, and a secret has no values. */
+/**
+ * The differences as a flat list; a new label of a member reads as its removal and addition, and a secret has
+ * no values.
+ */
 export function listChanges(diff: PayloadDiff): HistoryChange[] {
   return [
     ...diff.membersAdded.map(({ fp, label }) => memberChange('member-added', fp, label)),

@@ -1,11 +1,12 @@
 /**
- * The order of payloads, shared by candidates, hellos, the store, parked payloads, floors and revocations. It is
- * total and does not depend on the order of arrival, so all nodes end with the same payload.
+ * The order of payloads, shared by candidates, hellos, the store, parked payloads, floors and revocations. It
+ * is total and does not depend on the order of arrival, so all nodes end with the same payload.
  *
- * The leaders' terms count before the number. The **term chain** of a payload describes them as text: the start of the
- * chain, one part for each change of leaders, and the issue of the present leader's grants. For example,
- * `3.<fingerprint>/1.2.<fingerprint>/4` means recovery 3, a takeover by the standby with rank 2 under grants of
- * issue 1, and a leader whose grants have issue 4. Payloads of the founder have no term chain until a grant is withdrawn.
+ * The leaders' terms count before the number. The **term chain** of a payload describes them as text: the
+ * start of the chain, one part for each change of leaders, and the issue of the present leader's grants. For
+ * example, `3.<fingerprint>/1.2.<fingerprint>/4` means recovery 3, a takeover by the standby with rank 2
+ * under grants of issue 1, and a leader whose grants have issue 4. Payloads of the founder have no term chain
+ * until a grant is withdrawn.
  */
 import { assert } from '../assert.ts';
 import { integerMax, termsMax } from '../limits.ts';
@@ -24,12 +25,17 @@ export interface TermChain {
   readonly steps: readonly TermChainStep[];
 }
 
-/** A version from its parts. Null stands for an absent term chain, as in a column. Without a hash it serves for `isLater`. */
+/**
+ * A version from its parts. Null stands for an absent term chain, as in a column. Without a hash it serves
+ * for `isLater`.
+ */
 export function versionFrom(termChain: string | null | undefined, seq: number, hash = ''): VersionId {
   return termChain == null ? { seq, hash } : { seq, hash, termChain };
 }
 
-/** Whether `left` has a later term, or the same term and a higher number. False for both payloads of a fork. */
+/**
+ * Whether `left` has a later term, or the same term and a higher number. False for both payloads of a fork.
+ */
 export function isLater(left: VersionId, right: VersionId): boolean {
   const byTerms = left.termChain === right.termChain ? 0 : compareTermChains(left.termChain, right.termChain);
   return byTerms === 0 ? left.seq > right.seq : byTerms > 0;

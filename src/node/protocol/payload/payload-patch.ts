@@ -1,6 +1,6 @@
 /**
- * Reads a payload that was sent as a patch of an earlier one. A change of one param then fits one datagram, whatever the
- * number of members. Offsets count bytes of the canonical form.
+ * Reads a payload that was sent as a patch of an earlier one. A change of one param then fits one datagram,
+ * whatever the number of members. Offsets count bytes of the canonical form.
  */
 import { joinCanonical } from '../crypto/signing.ts';
 import { joinBytes, utf8Bytes, utf8Length } from '../encoding/bytes.ts';
@@ -14,7 +14,10 @@ import type { Json, JsonObject, Splice } from '../types.ts';
 export { diffCanonical } from './find-splices.ts';
 
 // g[impl payload.patch]
-/** The patched bytes; null when the splices do not fit the base, overlap, or make more than a payload may have. */
+/**
+ * The patched bytes; null when the splices do not fit the base, overlap, or make more than a payload may
+ * have.
+ */
 export function applySplices(
   base: Uint8Array,
   splices: readonly Splice[],
@@ -35,8 +38,9 @@ export function applySplices(
 type Base = { readonly canonical: Uint8Array; readonly payload: JsonObject };
 
 /**
- * The payload in patched bytes. Fields and entries of lists that no splice touches are those of the base, the very objects, so that whoever
- * judged or compared them before need not do it again. Null when what changed is not canonical.
+ * The payload in patched bytes. Fields and entries of lists that no splice touches are those of the base, the
+ * very objects, so that whoever judged or compared them before need not do it again. Null when what changed
+ * is not canonical.
  */
 export function patchedPayload(
   base: Base,
@@ -74,8 +78,8 @@ export function patchedPayload(
 }
 
 /**
- * Reads only the runs of entries that splices touch. `text` is the patched field with its name, from whose start the splices count.
- * Undefined when the field has to be read whole.
+ * Reads only the runs of entries that splices touch. `text` is the patched field with its name, from whose
+ * start the splices count. Undefined when the field has to be read whole.
  */
 function patchedList(
   name: string,

@@ -1,6 +1,6 @@
 /**
- * The room that a payload takes. Members, their wrapped keys and params share it. A member whose public key is not known yet
- * counts with its wrapped key, so that the key fits when the member is heard.
+ * The room that a payload takes. Members, their wrapped keys and params share it. A member whose public key
+ * is not known yet counts with its wrapped key, so that the key fits when the member is heard.
  */
 import { type JsonSize, sizeOf, sizeOfPayload } from '../encoding/json-size.ts';
 import { isObject } from '../encoding/strict-json.ts';
@@ -29,7 +29,9 @@ const warnedShare = 4 / 5;
 const grantBytes = 512;
 /** A trial of the recipe that upgrades Grove. */
 const trialBytesMin = 16_384;
-/** The warning comes this share of the capacity before the reserve is touched, so that no enrolment skips it. */
+/**
+ * The warning comes this share of the capacity before the reserve is touched, so that no enrolment skips it.
+ */
 const noticeShare = 1 / 20;
 
 /** As `/grove/status` answers it. */
@@ -41,7 +43,10 @@ export interface Room {
   /** How many more members fit, if each takes what the present ones take on average. */
   readonly members_left: number;
   readonly params_left: number;
-  /** Four fifths of the bytes, of the members or of the params are used, or little more than `reserveBytes` is left. */
+  /**
+   * Four fifths of the bytes, of the members or of the params are used, or little more than `reserveBytes` is
+   * left.
+   */
   readonly is_low: boolean;
 }
 
@@ -88,7 +93,10 @@ export function roomOf(payload: Payload): Room {
   };
 }
 
-/** The room is low in a way that a higher capacity fixes. The bounds on members and params do not grow with it. */
+/**
+ * The room is low in a way that a higher capacity fixes. The bounds on members and params do not grow with
+ * it.
+ */
 export const isShortOfBytes = memoized((payload: Payload): boolean => {
   const { payloadBytesLeaderMax: bytesMax, jsonValuesMax } = limitsOf(payload.capacity?.bytes);
   const keptBytes = Math.max((1 - warnedShare) * bytesMax, reserveBytes(payload) + noticeShare * bytesMax);
@@ -99,8 +107,8 @@ export const isShortOfBytes = memoized((payload: Payload): boolean => {
 });
 
 /**
- * What one more member adds: its entry, its key, its places in groups, its keys to their secrets, and its own values. The mean leaves out
- * the leader, and the keys that a standby has to every secret.
+ * What one more member adds: its entry, its key, its places in groups, its keys to their secrets, and its own
+ * values. The mean leaves out the leader, and the keys that a standby has to every secret.
  */
 export function sizeOfMember(payload: Payload): JsonSize {
   const { members, groups = [], values = [], leader_fp } = payload;
@@ -125,7 +133,10 @@ export function sizeOfMember(payload: Payload): JsonSize {
   return { bytes: sum.bytes / sites.length, values: sum.values / sites.length };
 }
 
-/** The room for a new standby, a hand-over and a trial of the largest app. A next leader gets a key to each secret that has its own. */
+/**
+ * The room for a new standby, a hand-over and a trial of the largest app. A next leader gets a key to each
+ * secret that has its own.
+ */
 export function reserveBytes(payload: Payload): number {
   const keyed = allSecrets(payload).filter((secret) => secret.for !== undefined);
   const trialBytes = appValues(payload).reduce(
@@ -159,8 +170,9 @@ export function countedValues(payload: Payload, json: Json = toJson(payload)): n
 
 // g[impl payload.keys-wait]
 /**
- * `next` without as many of its new wrapped keys as make up `excessBytes`. An earlier release filled groves without counting
- * keys, and there a key that does not fit must not block the change that it comes with. Leaders and standbys get theirs.
+ * `next` without as many of its new wrapped keys as make up `excessBytes`. An earlier release filled groves
+ * without counting keys, and there a key that does not fit must not block the change that it comes with.
+ * Leaders and standbys get theirs.
  */
 export function withoutExcessKeys(current: Payload, next: Payload, excessBytes: number): Payload {
   const [before, after] = [groveKeyOf(current), groveKeyOf(next)];

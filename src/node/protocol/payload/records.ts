@@ -8,7 +8,10 @@ export const recordDepthMax = 8;
 
 const jsonToken = /"(?:[^"\\]|\\.)*"?|-?\d[\d.eE+-]*|[[\]{}]/g;
 
-/** Null for any other line. A number that JavaScript would change, such as `1.10`, comes back as the text that was written. */
+/**
+ * Null for any other line. A number that JavaScript would change, such as `1.10`, comes back as the text that
+ * was written.
+ */
 export function readRecord(line: string): ListRecord | null {
   if (!looksLikeRecord(line)) return null;
   let [depth, deepest] = [0, 0];

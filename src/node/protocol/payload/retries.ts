@@ -1,15 +1,16 @@
 /**
- * The leader's requests that members try again what they undid or failed, restart a working app, or end a hold.
+ * The leader's requests that members try again what they undid or failed, restart a working app, or end a
+ * hold.
  *
- * A request has to be signed, reach a member that is off for a month, and outlive a change of leaders. The payload does all of
- * that, so a request is published as a version and stays in the later ones. It names an app, a level or a param, and so has no
- * room for a value or a command.
+ * A request has to be signed, reach a member that is off for a month, and outlive a change of leaders. The
+ * payload does all of that, so a request is published as a version and stays in the later ones. It names an
+ * app, a level or a param, and so has no room for a value or a command.
  *
- * In the signed form the requests stand inside the object `after`, and restarts and resumes have lists of their own there. A payload that needs
- * no `after` gets `noBase` in its place.
+ * In the signed form the requests stand inside the object `after`, and restarts and resumes have lists of
+ * their own there. A payload that needs no `after` gets `noBase` in its place.
  *
- * What must always hold: only this file knows where the requests stand in the JSON. The typed view has the field `retries`,
- * and its `after` names only a version.
+ * What must always hold: only this file knows where the requests stand in the JSON. The typed view has the
+ * field `retries`, and its `after` names only a version.
  */
 
 import { sha256Hex } from '../crypto/hash.ts';
@@ -44,8 +45,9 @@ export function requestKind({ restart, resume }: RetryScope): RequestKind {
 
 // g[impl retry.field] g[impl resume.field]
 /**
- * The field `after` of a payload with requests, a displaced trial or marks of returns. `noBase` is signed only beside `retries`.
- * Every release must print a stored version as it was signed: without an empty `retries` beside neither restarts nor a displaced trial.
+ * The field `after` of a payload with requests, a displaced trial or marks of returns. `noBase` is signed
+ * only beside `retries`. Every release must print a stored version as it was signed: without an empty
+ * `retries` beside neither restarts nor a displaced trial.
  */
 export function afterWithRetries(
   requests: readonly Retry[],
@@ -68,7 +70,10 @@ export function afterWithRetries(
   };
 }
 
-/** Removes the requests, a displaced trial, the marks of returns and the placeholder `noBase` from the field `after`. */
+/**
+ * Removes the requests, a displaced trial, the marks of returns and the placeholder `noBase` from the field
+ * `after`.
+ */
 export function afterWithoutRetries(after: VersionId): Pick<Succession, 'after'> {
   if (!('retries' in after || 'resumes' in after || 'returns' in after)) return { after };
   const base = Object.fromEntries(Object.entries(after).filter(([name]) => !guestFields.includes(name)));
@@ -77,7 +82,10 @@ export function afterWithoutRetries(after: VersionId): Pick<Succession, 'after'>
 }
 
 // g[impl retry.field]
-/** Undefined for a payload without requests. Null for a list that this program cannot read, which asks for nothing. */
+/**
+ * Undefined for a payload without requests. Null for a list that this program cannot read, which asks for
+ * nothing.
+ */
 export function readRetries({ after }: JsonObject): readonly Retry[] | null | undefined {
   if (!isObject(after) || (after.retries === undefined && after.resumes === undefined)) return undefined;
   const { retries = [], restarts = [], resumes = [] } = after;
@@ -170,7 +178,10 @@ export function retryId({ seq, at }: Retry): string {
 }
 
 // g[impl retry.scope]
-/** Tells the members that a request is for. A request for a param is for those that get its value from the level `on`. */
+/**
+ * Tells the members that a request is for. A request for a param is for those that get its value from the
+ * level `on`.
+ */
 export function askedBy({ on, param }: RetryScope, payload: Payload): (fingerprint: string) => boolean {
   if (param === undefined) {
     const group = new Set(payload.groups?.find(({ name }) => name === on)?.members);

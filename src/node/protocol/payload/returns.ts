@@ -1,6 +1,7 @@
 /**
- * The marks of returns to earlier releases. A member that skipped a release cannot tell by itself that the release is older than its data.
- * Like the requests of `retries.ts`, the marks stand inside `after` in the signed form.
+ * The marks of returns to earlier releases. A member that skipped a release cannot tell by itself that the
+ * release is older than its data. Like the requests of `retries.ts`, the marks stand inside `after` in the
+ * signed form.
  */
 import { isObject } from '../encoding/strict-json.ts';
 import { appValues, definitionIn } from '../levels/assigned-apps.ts';
@@ -30,7 +31,10 @@ function isMark(entry: Json): entry is ReturnMark {
   );
 }
 
-/** Adds marks, and drops those whose release is assigned nowhere. Places that return to the same release share one mark. */
+/**
+ * Adds marks, and drops those whose release is assigned nowhere. Places that return to the same release share
+ * one mark.
+ */
 export function withReturns(payload: Payload, added: readonly ReturnMark[] = []): Payload {
   if (payload.returns === undefined && added.length === 0) return payload;
   const { returns: held = [], ...rest } = payload;

@@ -1,11 +1,14 @@
 /**
- * The roster of a payload: its number, terms, capacity and the fingerprints of its members, with a signature of their own.
+ * The roster of a payload: its number, terms, capacity and the fingerprints of its members, with a signature
+ * of their own.
  *
- * A signature can be checked only when the whole payload is in memory, so a node reads a long line only from a member, and only up to the
- * capacity that it knows. But a site that was off has missed the raise, and may find nobody except a new hub, or a standby that a thief has
- * removed. So the sender first shows the roster, which fits a line of the default size.
+ * A signature can be checked only when the whole payload is in memory, so a node reads a long line only from
+ * a member, and only up to the capacity that it knows. But a site that was off has missed the raise, and may
+ * find nobody except a new hub, or a standby that a thief has removed. So the sender first shows the roster,
+ * which fits a line of the default size.
  *
- * What must always hold: a roster only lets its sender send a longer line. The payload in that line is judged like any other.
+ * What must always hold: a roster only lets its sender send a longer line. The payload in that line is judged
+ * like any other.
  */
 import { fingerprintOfKey } from '../crypto/keys.ts';
 import {
@@ -52,7 +55,10 @@ export function readRoster({ roster, signature, leader_key }: JsonObject): Roste
 }
 
 // g[impl capacity.roster]
-/** The capacity that a leader has signed. Undefined unless the sender is a member, in `current` or in a later roster. */
+/**
+ * The capacity that a leader has signed. Undefined unless the sender is a member, in `current` or in a later
+ * roster.
+ */
 export function provenCapacity(
   { roster, signature, leader_key }: RosterMessage,
   fingerprint: string,

@@ -1,8 +1,10 @@
 /**
- * The value of a param of the kind `app`: the text of a definition, followed by an OpenSSH signature of that text.
+ * The value of a param of the kind `app`: the text of a definition, followed by an OpenSSH signature of that
+ * text.
  *
- * This file only takes the value apart. It verifies nothing and does not parse the definition, so the signer that it
- * names is a claim until `ssh-keygen` has checked the signature (`src/deploy/apps/definitions/ssh-signatures.ts`).
+ * This file only takes the value apart. It verifies nothing and does not parse the definition, so the signer
+ * that it names is a claim until `ssh-keygen` has checked the signature
+ * (`src/deploy/apps/definitions/ssh-signatures.ts`).
  */
 
 import { sha256Hex } from '../crypto/hash.ts';
@@ -19,7 +21,10 @@ const appParamPrefix = 'app-';
 const signatureBegin = '-----BEGIN SSH SIGNATURE-----\n';
 const signaturePattern =
   /^-----BEGIN SSH SIGNATURE-----\n([A-Za-z0-9+/=\n]+)\n-----END SSH SIGNATURE-----\n?/;
-/** An OpenSSH signature begins with `SSHSIG` and a version of four bytes. The public key and the namespace follow. */
+/**
+ * An OpenSSH signature begins with `SSHSIG` and a version of four bytes. The public key and the namespace
+ * follow.
+ */
 const signatureHeadBytes = 10;
 const shortDigestCharacters = 12;
 
@@ -75,7 +80,9 @@ export function shortDigest(digest: string): string {
   return digest.slice(0, shortDigestCharacters);
 }
 
-/** A value as lists show it. Of an app, the digest and the beginning of the signer stand in place of the text. */
+/**
+ * A value as lists show it. Of an app, the digest and the beginning of the signer stand in place of the text.
+ */
 export function listedValue({ kind, value }: { readonly kind: string; readonly value: string }): string {
   if (kind !== 'app') return value;
   const read = readSignedApp(value);
@@ -83,7 +90,10 @@ export function listedValue({ kind, value }: { readonly kind: string; readonly v
   return `${shortDigest(read.value.digest)} by ${read.value.signer.slice(0, 'SHA256:'.length + shortDigestCharacters)}`;
 }
 
-/** A value as differences show it. One line replaces a signature, whose lines all change with any change of the text. */
+/**
+ * A value as differences show it. One line replaces a signature, whose lines all change with any change of
+ * the text.
+ */
 export function comparedValue(value: string): string {
   const read = readSignedApp(value);
   return read.ok ? `# ${shortDigest(read.value.digest)} by ${read.value.signer}\n${read.value.text}` : value;

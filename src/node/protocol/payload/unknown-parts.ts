@@ -1,7 +1,7 @@
 /**
- * Lists fields, kinds and secrets of a payload that belong to a newer protocol version. Members store and forward such
- * a payload; a leader would lose those parts when it drafts the next payload from its own view, so it must not
- * publish.
+ * Lists fields, kinds and secrets of a payload that belong to a newer protocol version. Members store and
+ * forward such a payload; a leader would lose those parts when it drafts the next payload from its own view,
+ * so it must not publish.
  */
 
 import { fewOf } from '../encoding/few-of.ts';
@@ -50,8 +50,8 @@ const listedOfLists = new WeakMap<readonly Json[], Set<string>>();
 
 // g[impl payload.upgrade-needed]
 /**
- * The unknown fields, kinds and secrets of an accepted payload, each once, as text for operators. Empty: all is known.
- * Cached by the payload object, which never changes: the status asks each time it is read.
+ * The unknown fields, kinds and secrets of an accepted payload, each once, as text for operators. Empty: all
+ * is known. Cached by the payload object, which never changes: the status asks each time it is read.
  */
 export const unknownParts = memoized((payload: JsonObject): readonly string[] => {
   const parts = new Set(unknownFields(payload, payloadFields).map((field) => `field ${field}`));
@@ -72,7 +72,10 @@ export function describeUnknownParts(parts: readonly string[]): string {
   return fewOf(parts, namedMax);
 }
 
-/** A patched payload shares its unchanged lists with the previous one, so a new value costs no walk over all members. */
+/**
+ * A patched payload shares its unchanged lists with the previous one, so a new value costs no walk over all
+ * members.
+ */
 function unknownOfList(list: string, entries: readonly Json[], fields: readonly string[]): Set<string> {
   return getOrInsert(listedOfLists, entries, () => {
     const parts = new Set<string>();

@@ -1,6 +1,7 @@
 /**
- * Every guard: a refusal that an operator may lift with `--accept CODE`, because only a person can know whether its risk is meant. The code
- * that finds one passes only facts, to `guarded`. Codes are stable, and docs/reference/guards.md has a row for each.
+ * Every guard: a refusal that an operator may lift with `--accept CODE`, because only a person can know
+ * whether its risk is meant. The code that finds one passes only facts, to `guarded`. Codes are stable, and
+ * docs/reference/guards.md has a row for each.
  */
 import type { ErrorCode } from '../types.ts';
 import { run, say, step, type Wording } from './wording.ts';

@@ -1,8 +1,9 @@
 /**
  * Makes refusals from `guardTable`, and decides which of them block a request.
  *
- * An operator who lifts a guard must know all that this lets through. So the code that checks a request does not stop at the first guard:
- * it collects the refusal of each, and `unacceptedGuards` drops the accepted ones and joins the others into one refusal.
+ * An operator who lifts a guard must know all that this lets through. So the code that checks a request does
+ * not stop at the first guard: it collects the refusal of each, and `unacceptedGuards` drops the accepted
+ * ones and joins the others into one refusal.
  *
  * What must always hold: `--accept CODE` lifts no guard but that one.
  */
@@ -56,7 +57,10 @@ export function guarded<Code extends GuardCode>(
 }
 
 // i[impl guards.listed] i[impl guards.accept]
-/** One refusal with a line for each guard that is not accepted; null without any. A refusal that is no guard cannot be lifted, and wins. */
+/**
+ * One refusal with a line for each guard that is not accepted; null without any. A refusal that is no guard
+ * cannot be lifted, and wins.
+ */
 export function unacceptedGuards(accepting: Accepting, objections: Objections): Refused | null {
   const refusals = objections.flatMap((objection) => objection?.reason ?? []);
   const final = refusals.find((refusal) => guardsOf(refusal).length === 0);

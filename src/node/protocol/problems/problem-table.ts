@@ -1,6 +1,7 @@
 /**
- * Every problem and every advice that a node can have: its severity, its words and its next steps. The code that finds one
- * passes only facts, to `problemOf`. Codes are stable, and docs/operating/problems.md has a row for each problem.
+ * Every problem and every advice that a node can have: its severity, its words and its next steps. The code
+ * that finds one passes only facts, to `problemOf`. Codes are stable, and docs/operating/problems.md has a
+ * row for each problem.
  *
  * The order counts where a member reports several problems: the leader shows the first.
  */
@@ -30,7 +31,10 @@ import {
   type Wording,
 } from './wording.ts';
 
-/** `grave`: the grove's work on this node has stopped. `advice`: nothing is wrong, and monitoring needs no alert. */
+/**
+ * `grave`: the grove's work on this node has stopped. `advice`: nothing is wrong, and monitoring needs no
+ * alert.
+ */
 export type Severity = 'grave' | 'warning' | 'advice';
 
 export interface ProblemEntry {
@@ -38,27 +42,37 @@ export interface ProblemEntry {
   readonly title: string;
   /** The message on the node that has the problem. */
   readonly words: (...facts: never[]) => Wording;
-  /** The state of a member that reports the code. `behind`: it takes no version. `failing`: it fails to apply its version. */
+  /**
+   * The state of a member that reports the code. `behind`: it takes no version. `failing`: it fails to apply
+   * its version.
+   */
   readonly memberIs?: 'behind' | 'failing';
   /**
-   * How the notifier treats the problem. Without this column, the problem is a finding of the machine that has it.
-   * - `never`: no finding. The problem ends by itself, is told in another way, or is over before a message could arrive.
+   * How the notifier treats the problem. Without this column, the problem is a finding of the machine that
+   * has it.
+   * - `never`: no finding. The problem ends by itself, is told in another way, or is over before a message
+   *   could arrive.
    * - `unless-held`: no finding if an operator's hold of an app explains it.
    * - `as-leader`: a leader has the problem for the whole grove, and loses sight of it when it stops leading.
-   * - `blinds`: most troubles are read from the database, so beside this problem their absence proves nothing.
+   * - `blinds`: most troubles are read from the database, so beside this problem their absence proves
+   *   nothing.
    */
   readonly notify?: 'never' | 'unless-held' | 'as-leader' | 'blinds';
   /** The leader's text for a member that reports only the problem's code. */
   readonly ofMember?: (member: Machine) => MemberReason;
-  /** The message of the leader's own problem while these members report the code. With it, a problem of a daemon's actor is reported. */
+  /**
+   * The message of the leader's own problem while these members report the code. With it, a problem of a
+   * daemon's actor is reported.
+   */
   readonly ofMembers?: (members: string) => Wording;
   /** What is said of a member whose report names the app. */
   readonly ofApp?: (app: ReportedApp, member: Machine) => MemberReason;
 }
 
 /**
- * How a text about a member begins, for a sentence that puts a name before the text. `state`: "off since 19:35". `verb`: "has
- * started again". `deed`: "undid release: the health check failed", with a colon of its own. `app`: "shop failed once".
+ * How a text about a member begins, for a sentence that puts a name before the text. `state`: "off since
+ * 19:35". `verb`: "has started again". `deed`: "undid release: the health check failed", with a colon of its
+ * own. `app`: "shop failed once".
  */
 export type TextForm = 'state' | 'verb' | 'deed' | 'app';
 

@@ -1,4 +1,7 @@
-/** Makes the problems and the advice of answers from `problemTable`, and looks up the codes that members report. */
+/**
+ * Makes the problems and the advice of answers from `problemTable`, and looks up the codes that members
+ * report.
+ */
 import { type ProblemEntry, problemTable, type Severity } from './problem-table.ts';
 import type { Action, Wording } from './wording.ts';
 
@@ -17,7 +20,10 @@ export type Described<Code> = {
   readonly title?: string;
   /** The commands of `message`. */
   readonly actions?: readonly Action[];
-  /** The members that have the problem, where this node has found it out and their own reports need not name it. */
+  /**
+   * The members that have the problem, where this node has found it out and their own reports need not name
+   * it.
+   */
   readonly fingerprints?: readonly string[];
 };
 
@@ -37,7 +43,10 @@ export function problemEntry(code: string): ProblemEntry | undefined {
   return Object.hasOwn(entries, code) ? entries[code] : undefined;
 }
 
-/** A leader's problems for the entries with `ofMembers`. `membersWith` names the members that report a code, or returns null. */
+/**
+ * A leader's problems for the entries with `ofMembers`. `membersWith` names the members that report a code,
+ * or returns null.
+ */
 export function problemsOfMembers(
   membersWith: (code: ProblemCode) => string | null,
 ): readonly Described<ProblemCode>[] {

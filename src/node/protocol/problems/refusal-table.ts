@@ -1,4 +1,6 @@
-/** The refusals that several parts of a node give. The code that finds one passes only facts, to `refusalOf`. */
+/**
+ * The refusals that several parts of a node give. The code that finds one passes only facts, to `refusalOf`.
+ */
 import { printable } from '../encoding/printable.ts';
 import type { Refusal } from '../types.ts';
 import type { Refused } from './refusals.ts';
@@ -19,7 +21,10 @@ const refusalTable = {
     message: `another change came first: the grove is at version ${current}, not ${expected}`,
     details: { current_seq: current },
   }),
-  /** The leader reviews the change again by itself. An operator sees this only if other changes keep coming first. */
+  /**
+   * The leader reviews the change again by itself. An operator sees this only if other changes keep coming
+   * first.
+   */
   'needs-review': () => ({
     code: 'operation_in_progress',
     message: 'other changes kept coming first while this one was reviewed: try again',

@@ -1,6 +1,6 @@
 /**
- * The verdict with which a draft refuses a change, and a method a request.
- * Some refusals have `details` that hold as data what their message says, so that no client has to read the message.
+ * The verdict with which a draft refuses a change, and a method a request. Some refusals have `details` that
+ * hold as data what their message says, so that no client has to read the message.
  */
 import type { ErrorCode, JsonObject, Refusal } from '../types.ts';
 import type { Wording } from './wording.ts';
@@ -23,7 +23,10 @@ export function refuseWithSteps(
   return refuse(code, text, { ...details, actions });
 }
 
-/** A refusal of one field of a request. The command line prints `details.problem` after the name of its own option. */
+/**
+ * A refusal of one field of a request. The command line prints `details.problem` after the name of its own
+ * option.
+ */
 export function refuseField(field: string, problem: string, details?: Refusal['details']): Refused {
   return refuse('invalid_request', `${field}: ${problem}`, { ...details, field, problem });
 }

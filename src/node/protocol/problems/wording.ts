@@ -1,12 +1,13 @@
 /**
  * A sentence for people, together with the commands in it as data for programs.
  *
- * Advice is read by an operator in a terminal, by the page, which offers buttons, and by scripts. No program may search the
- * sentence for its commands, because a better wording would then break that program. So a sentence is put together with
- * `say` from text and steps, and each step both prints its command and adds itself to `actions`.
+ * Advice is read by an operator in a terminal, by the page, which offers buttons, and by scripts. No program
+ * may search the sentence for its commands, because a better wording would then break that program. So a
+ * sentence is put together with `say` from text and steps, and each step both prints its command and adds
+ * itself to `actions`.
  *
- * The sentence spells a step as a person types it: `revoke clinic-7`. The action keeps the spelling that every release understands and
- * that a new label does not change: `grove revoke 3fa2b1c09d7e`.
+ * The sentence spells a step as a person types it: `revoke clinic-7`. The action keeps the spelling that
+ * every release understands and that a new label does not change: `grove revoke 3fa2b1c09d7e`.
  */
 import { shortFingerprint } from '../crypto/keys.ts';
 
@@ -18,10 +19,15 @@ export type Action = {
   /** The command of `seedling-ctl`, such as `apps retry`, or the name of another program. */
   readonly command: string;
   readonly args: readonly string[];
-  /** Where to run it. `here`: on the node that answered. `member` without a fingerprint: on any other member. */
+  /**
+   * Where to run it. `here`: on the node that answered. `member` without a fingerprint: on any other member.
+   */
   readonly on: 'here' | 'leader' | 'member';
   readonly fingerprint?: string;
-  /** The place of this step in the sentence, in UTF-16 units, for a client that shows a button there. Absent if it has none. */
+  /**
+   * The place of this step in the sentence, in UTF-16 units, for a client that shows a button there. Absent
+   * if it has none.
+   */
   readonly span?: { readonly from: number; readonly to: number };
 };
 
@@ -78,12 +84,18 @@ function typedLine(command: string, args: readonly Argument[]): string {
   return [shortSpelling(command), ...args.map(typedWord)].join(' ');
 }
 
-/** A command as the manual spells it: `set` for `grove param set`, `seedling-ctl join …` for `seedling-ctl grove join …`. */
+/**
+ * A command as the manual spells it: `set` for `grove param set`, `seedling-ctl join …` for
+ * `seedling-ctl grove join …`.
+ */
 export function shortSpelling(command: string): string {
   return command.replace(/^(seedling-ctl )?grove (?:param )?/, '$1');
 }
 
-/** Advice gets pasted into a shell. If a label has shell syntax or looks like an option, the fingerprint names the member instead. */
+/**
+ * Advice gets pasted into a shell. If a label has shell syntax or looks like an option, the fingerprint names
+ * the member instead.
+ */
 function typedWord(argument: Argument): string {
   if (typeof argument === 'string') return argument;
   const { fingerprint, label = '' } = argument;
@@ -156,7 +168,9 @@ export function nextSteps(wording: Wording | null): NextSteps {
   return wording === null ? { next: null } : { next: wording.text, actions: wording.actions };
 }
 
-/** The `notes` of an answer, and its `advice`: those notes that have steps. Each is absent when it is empty. */
+/**
+ * The `notes` of an answer, and its `advice`: those notes that have steps. Each is absent when it is empty.
+ */
 export function noteFields(given: readonly (Wording | string)[]) {
   const all = given.map((note) => say`${note}`);
   const advice = all.filter(({ actions }) => actions.length > 0);
@@ -166,5 +180,8 @@ export function noteFields(given: readonly (Wording | string)[]) {
   };
 }
 
-/** What follows the name when advice sets a secret. A value on the command line would stay in the shell's history. */
+/**
+ * What follows the name when advice sets a secret. A value on the command line would stay in the shell's
+ * history.
+ */
 export const secretArguments = ['--kind', 'password', '--file', 'FILE'] as const;

@@ -1,6 +1,6 @@
 /**
- * Values by fingerprint, never changed in place. A changed copy shares all parts but those with the changed entries, so
- * that a grove of thousands costs hardly more than a small one.
+ * Values by fingerprint, never changed in place. A changed copy shares all parts but those with the changed
+ * entries, so that a grove of thousands costs hardly more than a small one.
  */
 
 import { hexByteAt } from '../encoding/hex.ts';
@@ -12,7 +12,9 @@ type Part<Value> = ReadonlyMap<string, Value>;
 const partEntriesMax = 16;
 
 export class ByFingerprint<Value> {
-  /** The number of parts is a power of two up to 256. The first two digits of a fingerprint choose the part. */
+  /**
+   * The number of parts is a power of two up to 256. The first two digits of a fingerprint choose the part.
+   */
   readonly parts: readonly Part<Value>[];
   readonly size: number;
 
@@ -93,7 +95,10 @@ function spread<Value>(parts: readonly Part<Value>[], count: number): readonly P
   return next;
 }
 
-/** A copy of a plain record with changed entries. For a large record it is quicker than a spread: see the bench `shortcuts`. */
+/**
+ * A copy of a plain record with changed entries. For a large record it is quicker than a spread: see the
+ * bench `shortcuts`.
+ */
 export function recordWith<Value>(
   record: Readonly<Record<string, Value>>,
   entries: Iterable<readonly [string, Value]>,

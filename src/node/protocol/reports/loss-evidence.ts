@@ -1,11 +1,13 @@
 /**
  * The evidence from which the leader concludes that a member is off.
  *
- * A quiet member reports once an hour, so silence proves nothing. Instead each node puts two facts in its report: the members whose
- * links it lost, and its upstream neighbour, which would report the loss of this node. The leader keeps the newest report of each member,
- * together with the losses and ended processes that only earlier reports showed. `member-losses.ts` and `cut-off.ts` draw the conclusions.
+ * A quiet member reports once an hour, so silence proves nothing. Instead each node puts two facts in its
+ * report: the members whose links it lost, and its upstream neighbour, which would report the loss of this
+ * node. The leader keeps the newest report of each member, together with the losses and ended processes that
+ * only earlier reports showed. `member-losses.ts` and `cut-off.ts` draw the conclusions.
  *
- * What must always hold: a node keeps one report of each member, the one with the highest count. That bounds every list of the relay.
+ * What must always hold: a node keeps one report of each member, the one with the highest count. That bounds
+ * every list of the relay.
  */
 import { reportLostMax } from '../limits.ts';
 import { isListed } from '../payload/member-list.ts';
@@ -26,7 +28,9 @@ import { detailsOf, type Upstream, upstreamPrefixOf } from './report-details.ts'
 import { reportHistoryOf } from './report-history.ts';
 
 export interface EvidenceState {
-  /** The upstream neighbour that this node's report names: the next hop towards the leader, if there was one. */
+  /**
+   * The upstream neighbour that this node's report names: the next hop towards the leader, if there was one.
+   */
   readonly upstream?: Upstream | undefined;
   /** There was no next hop. Another neighbour is named until this node finds a route to the leader. */
   readonly lackedRoute: boolean;
@@ -45,7 +49,10 @@ export const noEvidence: EvidenceState = { lackedRoute: false, unsaved: [] };
 
 export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'> {
   // g[impl report.lost-links]
-  /** Notes that a member's last link broke. Returns whether this node's report is outdated: by that loss, or by the end of its upstream. */
+  /**
+   * Notes that a member's last link broke. Returns whether this node's report is outdated: by that loss, or
+   * by the end of its upstream.
+   */
   noteLinkEnd(link: RelayLink, loss: Omit<LostLink, 'fp'> | null): boolean {
     const { links, membership, lost } = this.facts;
     const { fingerprint: fp } = link;
@@ -56,7 +63,10 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
   }
 
   // g[impl report.too-old]
-  /** A member that was refused for its age counts as lost. Returns whether that is news: the member dials again and again. */
+  /**
+   * A member that was refused for its age counts as lost. Returns whether that is news: the member dials
+   * again and again.
+   */
   noteTooOld(fp: string, now: number): boolean {
     const { membership, lost, known } = this.facts;
     const noted = lost.find((link) => link.fp === fp && link.isTooOld);
@@ -84,7 +94,10 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
     return !isLeading(this.facts) && !this.facts.lost.every(({ isTold }) => isTold);
   }
 
-  /** The leader keeps the losses of earlier reports in memory only, and may have missed one. Returns whether they are reported again. */
+  /**
+   * The leader keeps the losses of earlier reports in memory only, and may have missed one. Returns whether
+   * they are reported again.
+   */
   unmarkReported(): boolean {
     if (this.facts.lost.length <= reportLostMax) return false;
     this.facts.lost = this.facts.lost.map(({ isTold: _, ...link }) => link);
@@ -160,8 +173,9 @@ function withEndOf(last: KnownReport, replacedMs: number, lostMs = replacedMs): 
 
 // g[impl report.lost]
 /**
- * A report can wait at a hub for as long as the leader is away, so its arrival is no sign of life. When the upstream that it names
- * reports the author as lost, the report is older than that loss. Returns such reports, dated back.
+ * A report can wait at a hub for as long as the leader is away, so its arrival is no sign of life. When the
+ * upstream that it names reports the author as lost, the report is older than that loss. Returns such
+ * reports, dated back.
  */
 function datedByUpstream([upstream, heard]: Row, known: RelayFacts['known']): Row[] {
   return lostLinksOf(heard).flatMap(({ fp, sinceMs }): Row[] => {

@@ -8,7 +8,10 @@ export interface LostLink {
   readonly sinceMs: number;
   /** The member said that it leaves the grove. */
   readonly hasLeft: boolean;
-  /** The member said that it stops. Reports do not carry this, so only the node at the other end of the link knows it. */
+  /**
+   * The member said that it stops. Reports do not carry this, so only the node at the other end of the link
+   * knows it.
+   */
   readonly hasStopped?: true;
   /** The member was refused, because its program is too old. */
   readonly isTooOld?: true;
@@ -46,8 +49,8 @@ export const timestampStepMs = 1_000;
 
 // g[impl report.lost]
 /**
- * The members that are off. Members that were still running do not count: those that reported later, and those that
- * reported the loss of the same link themselves. `own`: the links that this node lost.
+ * The members that are off. Members that were still running do not count: those that reported later, and
+ * those that reported the loss of the same link themselves. `own`: the links that this node lost.
  */
 export function lossesOf(
   heard: readonly HeardReport[],
@@ -74,11 +77,13 @@ export function lossesOf(
   }
   if (own === null) return losses;
   for (const link of own.lost) {
-    // A report that arrived over the lost link itself describes an earlier loss. Stored reports lack `isRelayed`, and count as relayed.
+    // A report that arrived over the lost link itself describes an earlier loss. Stored reports lack
+    // `isRelayed`, and count as relayed.
     const isMutual = known.get(link.fp)?.isRelayed !== false && hasLostToo(link, own.fingerprint);
     if (isHeardAfter(link) || isMutual) continue;
     const others = losses.get(link.fp);
-    // This node's own time is exact. A much later loss elsewhere means that the member ran on without this link.
+    // This node's own time is exact. A much later loss elsewhere means that the member ran on without this
+    // link.
     if (others !== undefined && others.knownMs > link.sinceMs + noticedWithinMs) continue;
     const { sinceMs, hasLeft, hasStopped, isTooOld = others?.isTooOld } = link;
     const how = { hasLeft, ...(hasStopped && { hasStopped }), ...(isTooOld && { isTooOld }) };
@@ -88,9 +93,9 @@ export function lossesOf(
 }
 
 /**
- * Whether a report that came at this time ends the loss. A forgotten loss ends with any later report, because its reporter has
- * restarted and will never withdraw the loss. A refused join also ends with any later report, because no earlier report can be
- * in transit.
+ * Whether a report that came at this time ends the loss. A forgotten loss ends with any later report, because
+ * its reporter has restarted and will never withdraw the loss. A refused join also ends with any later
+ * report, because no earlier report can be in transit.
  */
 function outlives(heardMs: number, { sinceMs, isForgotten }: LostLink): boolean {
   return heardMs > sinceMs + (isForgotten ? 0 : travelMsMax);
@@ -114,9 +119,9 @@ export function markReported(lost: readonly LostLink[], reported: Report['lost']
 
 // g[impl report.lost-in-turn]
 /**
- * The losses to remember when `report` replaces an earlier report of its author: each until the lost member reports. A
- * report with room left names all losses of its author's process, but a restarted hub may have forgotten those before. Members
- * without any report are not remembered, which bounds the list.
+ * The losses to remember when `report` replaces an earlier report of its author: each until the lost member
+ * reports. A report with room left names all losses of its author's process, but a restarted hub may have
+ * forgotten those before. Members without any report are not remembered, which bounds the list.
  */
 export function earlierLosses(
   before: Omit<HeardReport, 'fingerprint'>,

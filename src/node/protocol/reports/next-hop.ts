@@ -1,4 +1,7 @@
-/** Which neighbour is nearer to the leader. These functions only read the facts of the relay, so all three of its parts use them. */
+/**
+ * Which neighbour is nearer to the leader. These functions only read the facts of the relay, so all three of
+ * its parts use them.
+ */
 import { leaderLinksMin } from '../dialling/dial-limits.ts';
 import { isListed } from '../payload/member-list.ts';
 import type { VersionId } from '../types.ts';
@@ -9,9 +12,10 @@ export type Holdings = readonly { readonly linkId: string; readonly theirs: Vers
 
 // g[impl report.rank] g[impl report.around]
 /**
- * The link that takes reports towards the leader. Its peer had the same report of the leader with a lower rank, or with the same rank and
- * a lower fingerprint: an order that falls with every step ends at the leader. Peers with the newest version are preferred, because a
- * peer that vanished keeps its link until the idle time-out, but announces nothing.
+ * The link that takes reports towards the leader. Its peer had the same report of the leader with a lower
+ * rank, or with the same rank and a lower fingerprint: an order that falls with every step ends at the
+ * leader. Peers with the newest version are preferred, because a peer that vanished keeps its link until the
+ * idle time-out, but announces nothing.
  */
 export function nextHopOf(facts: RelayFacts, holdings: Holdings = []): RelayLink | undefined {
   const { membership, rank, fingerprint } = facts;
@@ -47,7 +51,10 @@ export function countOf({ known }: RelayFacts, author: string): number {
   return known.get(author)?.report.count ?? -1;
 }
 
-/** The rank of most members in a grove of this size, where the leader has 24 links and each next member passes on to five. */
+/**
+ * The rank of most members in a grove of this size, where the leader has 24 links and each next member passes
+ * on to five.
+ */
 export function ranksOf({ membership }: RelayFacts): number {
   const others = Math.max(1, (membership?.members.length ?? 0) - 1);
   return 1 + Math.max(0, Math.ceil(Math.log(others / leaderLinksMin) / Math.log(5)));

@@ -15,7 +15,10 @@ export interface RelayMembership {
   readonly members: readonly string[];
 }
 
-/** The facts that every part reads, and other actors too. Routing writes `links` and `rank`; the evidence writes `known` and `lost`. */
+/**
+ * The facts that every part reads, and other actors too. Routing writes `links` and `rank`; the evidence
+ * writes `known` and `lost`.
+ */
 export interface RelayFacts {
   readonly fingerprint: string;
   /** Null outside a grove. */
@@ -24,7 +27,9 @@ export interface RelayFacts {
   /** Links that the leader's newest report took to come here; 0 on the leader, null before one came. */
   readonly rank: number | null;
   readonly known: ByFingerprint<KnownReport>;
-  /** Members whose last link ended and did not come back, the latest last. Each member is listed once at most. */
+  /**
+   * Members whose last link ended and did not come back, the latest last. Each member is listed once at most.
+   */
   readonly lost: readonly LostLink[];
 }
 
@@ -42,23 +47,37 @@ export interface RelayLink {
   readonly batches: number;
   /** The last batch that came over this link, until it is confirmed. */
   readonly unconfirmed: number | null;
-  /** The peer did not confirm a batch in time. It gets no reports until it does, or sends a newer report of the leader. */
+  /**
+   * The peer did not confirm a batch in time. It gets no reports until it does, or sends a newer report of
+   * the leader.
+   */
   readonly isSilent: boolean;
   /** The count in the last question that this node sent over this link. */
   readonly askedCount?: number;
 }
 
-/** The newest report of a member. All times of the relay are by the monotonic clock, which no operator sets. */
+/**
+ * The newest report of a member. All times of the relay are by the monotonic clock, which no operator sets.
+ */
 export interface KnownReport extends ReportHistory, Pick<HeardReport, 'heardMs' | 'isRelayed'> {
   readonly report: Report;
-  /** On the leader: the neighbour that brought a relayed report. It stands in for the upstream in a report that was made without a link. */
+  /**
+   * On the leader: the neighbour that brought a relayed report. It stands in for the upstream in a report
+   * that was made without a link.
+   */
   readonly deliveredBy?: Upstream;
   /** On the leader: the author's last processes before the present one, the latest last. */
   readonly ended?: readonly EndedProcess[];
-  /** The boot numbers in the author's last reports, and when an earlier one came back: two processes use its key. */
+  /**
+   * The boot numbers in the author's last reports, and when an earlier one came back: two processes use its
+   * key.
+   */
   readonly boots?: readonly string[];
   readonly clonedMs?: number | undefined;
-  /** On the leader: losses in earlier reports of this author, for which the newest has no room, or which a restart forgot. */
+  /**
+   * On the leader: losses in earlier reports of this author, for which the newest has no room, or which a
+   * restart forgot.
+   */
   readonly earlierLost?: readonly LostLink[];
 }
 
@@ -85,9 +104,9 @@ export type Greeting = {
 };
 
 /**
- * `reports`: genuine reports that are newer than the known report of their author. `repeated`: authors in the message
- * whose report this node had already. `leaderCount`: the peer has this report of the leader. `recounting`: authors that
- * lost the count of their reports and begin with a lower one.
+ * `reports`: genuine reports that are newer than the known report of their author. `repeated`: authors in the
+ * message whose report this node had already. `leaderCount`: the peer has this report of the leader.
+ * `recounting`: authors that lost the count of their reports and begin with a lower one.
  */
 export type ReportsVerified = {
   readonly type: 'reports.verified';
@@ -115,7 +134,10 @@ export type RelayOutput =
   /** Set the timer anew. */
   | { readonly do: 'wait'; readonly timer: RelayTimer; readonly ms: number };
 
-/** A part during one event. It can change only its own `State`, its own `Timer`s, and the facts named by `Owned`. */
+/**
+ * A part during one event. It can change only its own `State`, its own `Timer`s, and the facts named by
+ * `Owned`.
+ */
 export abstract class RelayPart<State, Timer extends RelayTimer, Owned extends keyof RelayFacts = never> {
   protected readonly state: Writable<State>;
   protected readonly facts: Omit<RelayFacts, Owned> & Writable<Pick<RelayFacts, Owned>>;

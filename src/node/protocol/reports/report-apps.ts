@@ -1,11 +1,12 @@
 /**
  * The list of apps in a report.
  *
- * Members are on metered lines, so the list is one short text: `shop:rh::AbCdE,web:uh:17:FgHiJ`. An entry
- * has the app's name, a letter each for its state and its health, further letters for flags, the version that it runs, the digests of its
- * first params, the start of its signed definition's digest, the digests of its other params, its place in the field `windows`, and the version of its last restart.
- * The version is empty when it equals the report's `seq`.
- * A reader ignores further parts and unknown flags, so a new fact about an app is a new part at the end.
+ * Members are on metered lines, so the list is one short text: `shop:rh::AbCdE,web:uh:17:FgHiJ`. An entry has
+ * the app's name, a letter each for its state and its health, further letters for flags, the version that it
+ * runs, the digests of its first params, the start of its signed definition's digest, the digests of its
+ * other params, its place in the field `windows`, and the version of its last restart. The version is empty
+ * when it equals the report's `seq`. A reader ignores further parts and unknown flags, so a new fact about an
+ * app is a new part at the end.
  */
 import { normalisePeerAddresses } from '../dialling/named-address.ts';
 import { memoized } from '../memoized.ts';
@@ -41,7 +42,10 @@ export interface ListedApp {
   readonly alsoFollows?: string;
   /** The report had no room for the app's params. */
   readonly areParamsCut?: true;
-  /** The first twelve digits of the digest of the signed definition that runs. Absent when the assigned definition runs. */
+  /**
+   * The first twelve digits of the digest of the signed definition that runs. Absent when the assigned
+   * definition runs.
+   */
   readonly digest?: string;
   /** Why the app fails, for `openReason`. */
   readonly sealedReason?: string;
@@ -61,7 +65,9 @@ export interface ListedApp {
   readonly restartSeq?: number;
   /** That restart has ended with a failed probation, and the app has not recovered since. */
   readonly hasRestartFailed?: true;
-  /** While a change waits for the window: the last change has failed, so the app takes a retry and no restart. */
+  /**
+   * While a change waits for the window: the last change has failed, so the app takes a retry and no restart.
+   */
   readonly isRetryable?: true;
   /** The entry is the config of the program around the node. */
   readonly isConfig?: true;
@@ -77,7 +83,10 @@ export interface ListedApps {
   /** Further apps that the member has. */
   readonly cutCount: number;
   readonly hostname: string | null;
-  /** Where the member listens, for people to read. Behind NAT these are addresses of its own network, so nobody dials them. */
+  /**
+   * Where the member listens, for people to read. Behind NAT these are addresses of its own network, so
+   * nobody dials them.
+   */
   readonly addresses?: readonly string[];
 }
 
@@ -130,7 +139,10 @@ export function hasAllParams({ follows, alsoFollows, areParamsCut }: ListedApp):
 }
 
 // g[impl report.app-list]
-/** The list of the first `count` apps. Even with `none`, an app in trouble has its first params, whose values an operator will ask for. */
+/**
+ * The list of the first `count` apps. Even with `none`, an app in trouble has its first params, whose values
+ * an operator will ask for.
+ */
 export function runsFields(own: OwnApps, count: number, params: 'none' | 'first' | 'all') {
   const windows = [...new Set(own.apps.slice(0, count).flatMap((listed) => windowText(listed) ?? []))];
   const entries = own.apps.slice(0, count).map((listed) => {
@@ -236,7 +248,8 @@ function readList(fields: ReportFields, seq: number): ListedApps | null {
   }
   return {
     apps: [...apps.values()],
-    // An entry that a later program wrote in another form is missing from the list, like one that had no room.
+    // An entry that a later program wrote in another form is missing from the list, like one that had no
+    // room.
     cutCount: Math.max(0, typeof runs_cut === 'number' ? runs_cut : 0) + entries.length - apps.size,
     hostname: typeof host === 'string' && hostnamePattern.test(host) ? host : null,
     ...(typeof addr === 'string' && { addresses: normalisePeerAddresses(addr.split(',', addressesMax)) }),

@@ -1,9 +1,10 @@
 /**
  * The parts of a report that travel beside it.
  *
- * A report has at most 1,920 bytes, and is sent again after every publish. The lists of a site with many apps are
- * longer than that, rarely change, and are the same on most sites. So such a list is an attachment: a JSON object whose text is cut into
- * chunks. The report names the chunks by their digests, and a link carries each chunk once (`wire/link-chunks.ts`).
+ * A report has at most 1,920 bytes, and is sent again after every publish. The lists of a site with many apps
+ * are longer than that, rarely change, and are the same on most sites. So such a list is an attachment: a
+ * JSON object whose text is cut into chunks. The report names the chunks by their digests, and a link carries
+ * each chunk once (`wire/link-chunks.ts`).
  *
  * What must always hold:
  * - A chunk is found only by its digest, so the report's signature covers its attachments.
@@ -20,7 +21,10 @@ export type ReportFields = JsonObject;
 /** Texts by their digests. */
 export type Chunks = { readonly [digest: string]: string };
 
-/** The attachments `states` and `params` each get half of a report's chunks, and `status` gets what they leave. */
+/**
+ * The attachments `states` and `params` each get half of a report's chunks, and `status` gets what they
+ * leave.
+ */
 export const attachmentBytesMax = (reportChunksMax / 2) * chunkCharactersMax;
 const digestBytes = 12;
 const digestCharacters = (digestBytes / 3) * 4;
@@ -29,7 +33,9 @@ const digestCharacters = (digestBytes / 3) * 4;
 const chunksKey = Symbol('chunks');
 
 // g[impl report.attachments]
-/** The report's field `attached` for these attachments by name, and their chunks. Their texts must be ASCII. */
+/**
+ * The report's field `attached` for these attachments by name, and their chunks. Their texts must be ASCII.
+ */
 export function attach(attachments: { readonly [name: string]: ReportFields }) {
   const attached: { [name: string]: string } = {};
   const chunks: { [digest: string]: string } = {};
@@ -75,7 +81,10 @@ export function derivedField(report: object): readonly [digest: string, mask: st
   return digest === undefined || mask === undefined ? null : [digest, mask];
 }
 
-/** The chunks that travel with this report, each with its digest. A derived one may not fit a line, whichever field names it. */
+/**
+ * The chunks that travel with this report, each with its digest. A derived one may not fit a line, whichever
+ * field names it.
+ */
 export function carriedChunks(report: object): readonly (readonly [string, string])[] {
   const [derived] = derivedField(report) ?? [];
   return Object.entries(chunksOf(report)).filter(
@@ -83,10 +92,15 @@ export function carriedChunks(report: object): readonly (readonly [string, strin
   );
 }
 
-/** Size of the cache of parsed attachments, per name. The sites of a fleet share a few distinct attachments. */
+/**
+ * Size of the cache of parsed attachments, per name. The sites of a fleet share a few distinct attachments.
+ */
 const cachedMax = 64;
 
-/** Returns the function that reads one attachment of a report. That function gives null when the attachment is absent, incomplete or malformed. */
+/**
+ * Returns the function that reads one attachment of a report. That function gives null when the attachment is
+ * absent, incomplete or malformed.
+ */
 export function attachmentReader<Content>(
   name: string,
   read: (attachment: ReportFields) => Content | null,

@@ -1,11 +1,13 @@
 /**
  * The params of a member's signed apps, which no link carries.
  *
- * The leader has published the definitions of these apps. So member and leader each write the same text from them, in the form of the
- * attachment `params`, and the report's field `derived` has only its digest. A mask after the digest names the assigned apps that the text
- * leaves out, such as one that runs an earlier definition. Their params travel like those of local apps.
+ * The leader has published the definitions of these apps. So member and leader each write the same text from
+ * them, in the form of the attachment `params`, and the report's field `derived` has only its digest. A mask
+ * after the digest names the assigned apps that the text leaves out, such as one that runs an earlier
+ * definition. Their params travel like those of local apps.
  *
- * What must always hold: the leader takes its own text only if the digest agrees. Otherwise these params are unknown.
+ * What must always hold: the leader takes its own text only if the digest agrees. Otherwise these params are
+ * unknown.
  */
 import { memoized } from '../memoized.ts';
 import { isName } from '../payload/names.ts';
@@ -30,7 +32,10 @@ export interface DeclaredParams {
   readonly hasCheck: boolean;
 }
 
-/** An app that the grove assigns to a member. `declared` is null while the definition is not taken, or cannot be read. */
+/**
+ * An app that the grove assigns to a member. `declared` is null while the definition is not taken, or cannot
+ * be read.
+ */
 export interface AssignedParams {
   readonly app: string;
   readonly declared: DeclaredParams | null;
@@ -39,7 +44,10 @@ export interface AssignedParams {
 const lists = ['follows', 'checked', 'required'] as const;
 
 // g[impl report.derived]
-/** For the author: divides its params into those that the leader can derive, and the rest. Null when it can derive none. */
+/**
+ * For the author: divides its params into those that the leader can derive, and the rest. Null when it can
+ * derive none.
+ */
 export function divideParams(all: FollowedParams, assigned: readonly AssignedParams[]) {
   const reported = new Map(lists.map((list) => [list, digestsIn(all[list])]));
   const parts = ascending(assigned).map((one) => {
@@ -66,7 +74,8 @@ export function divideParams(all: FollowedParams, assigned: readonly AssignedPar
 
 // g[impl report.derived]
 /**
- * The chunks that the leader computes itself. They include the empty `params` of a site with only signed apps.
+ * The chunks that the leader computes itself. They include the empty `params` of a site with only signed
+ * apps.
  */
 export function deriveChunks(mask: string, assigned: readonly AssignedParams[]): Chunks {
   const included = ascending(assigned).filter((_, index) => !hasBit(mask, index));
@@ -92,7 +101,10 @@ export function paramsOfReport(report: object): {
   return { params: attached ?? derived, isWhole: attached !== null && !('derived' in report) };
 }
 
-/** Compresses a list of digests to `MASK:OTHERS`. The mask marks the derived apps whose params are all listed; null if there is none. */
+/**
+ * Compresses a list of digests to `MASK:OTHERS`. The mask marks the derived apps whose params are all listed;
+ * null if there is none.
+ */
 export function shortenedList(digests: string, derived: FollowedParams): string | null {
   const [listed, apps] = [digestsIn(digests), digestsByApp(derived)];
   const covered = apps.map((ofApp) => without(ofApp, listed) === '');

@@ -1,6 +1,6 @@
 /**
- * Notices in a report about the site's own files, such as content that was set aside or left in place. The paths
- * are those of signed sources, and so are no secret.
+ * Notices in a report about the site's own files, such as content that was set aside or left in place. The
+ * paths are those of signed sources, and so are no secret.
  */
 import { utf8Length } from '../encoding/bytes.ts';
 import { isCount } from '../encoding/strict-json.ts';

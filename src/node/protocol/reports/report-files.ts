@@ -8,7 +8,10 @@ export type FetchProgress = {
   readonly tenths: number;
   /** The size of the files. Absent until their manifests have come. */
   readonly bytes?: number;
-  /** Why nothing arrives: `no-holder`, `wrong-bytes`, `no-room`, `not-written` or `bad-manifest`. Absent while the fetch makes progress. */
+  /**
+   * Why nothing arrives: `no-holder`, `wrong-bytes`, `no-room`, `not-written` or `bad-manifest`. Absent while
+   * the fetch makes progress.
+   */
   readonly obstacle?: string;
   /** With `no-room`: how much has to be freed. */
   readonly missing_bytes?: number;
@@ -31,8 +34,8 @@ export function readFetchProgress(value: Json | undefined): FetchProgress | null
 
 // g[impl fetch.copies]
 /**
- * The field `holds`: a digest of the hashes that the version names, and one bit for each. So it stays valid across versions that name
- * the same sources. Undefined when the node holds none.
+ * The field `holds`: a digest of the hashes that the version names, and one bit for each. So it stays valid
+ * across versions that name the same sources. Undefined when the node holds none.
  */
 export function holdsField(
   named: readonly string[],

@@ -1,8 +1,9 @@
 /**
- * The field `healed` of a report: when the member healed its database, and what it lost. It holds names, and no value.
+ * The field `healed` of a report: when the member healed its database, and what it lost. It holds names, and
+ * no value.
  *
- * An operator dismisses a loss on the leader, and the next leader has to know that. So the leader's report names the loss in the field
- * `dismissed`, until the member has stored the dismissal and reports it itself.
+ * An operator dismisses a loss on the leader, and the next leader has to know that. So the leader's report
+ * names the loss in the field `dismissed`, until the member has stored the dismissal and reports it itself.
  */
 import { isObject } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';

@@ -1,6 +1,7 @@
 /**
- * The files that a member still has although their signed definitions have dropped them. A report names the first ones as
- * `APP:PATH`, and counts the others. The paths are no secret, because every member can read every signed definition.
+ * The files that a member still has although their signed definitions have dropped them. A report names the
+ * first ones as `APP:PATH`, and counts the others. The paths are no secret, because every member can read
+ * every signed definition.
  */
 import { utf8Length } from '../encoding/bytes.ts';
 import { isName } from '../payload/names.ts';

@@ -1,11 +1,13 @@
 /**
  * When this node makes its own report.
  *
- * The leader should learn of a change within seconds, but a flapping app or a burst of publishes must not flood the grove. So a request
- * for a report is debounced, and a rest follows each report. The rest doubles while the reported facts keep changing. After a publish
- * the farthest members report first, so that each nearer member sends one line with all reports from behind it.
+ * The leader should learn of a change within seconds, but a flapping app or a burst of publishes must not
+ * flood the grove. So a request for a report is debounced, and a rest follows each report. The rest doubles
+ * while the reported facts keep changing. After a publish the farthest members report first, so that each
+ * nearer member sends one line with all reports from behind it.
  *
- * What must always hold: while a report is due, the timer `report` runs, or a burst holds the report back for `burstMax` at most.
+ * What must always hold: while a report is due, the timer `report` runs, or a burst holds the report back for
+ * `burstMax` at most.
  */
 import { backOffMs } from '../back-off.ts';
 import { travelMsMax } from './member-losses.ts';
@@ -13,7 +15,10 @@ import { leaderLinkOf, ranksOf } from './next-hop.ts';
 import { isLeading, RelayPart } from './relay-part.ts';
 
 export interface PacingState {
-  /** Why a report is due: there is another version, or a reported fact may have changed. Only `publish` repeats an unchanged report. */
+  /**
+   * Why a report is due: there is another version, or a reported fact may have changed. Only `publish`
+   * repeats an unchanged report.
+   */
   readonly due: 'publish' | 'change' | null;
   /** The timer `report` runs: until the report is made, or until the rest after it is over. */
   readonly isPaced: boolean;
@@ -24,7 +29,9 @@ export interface PacingState {
   readonly hurriedBy?: readonly string[];
 }
 
-/** A failed first release has four results: the installation, the change, the undo, and the undo's probation. */
+/**
+ * A failed first release has four results: the installation, the change, the undo, and the undo's probation.
+ */
 const hurriesPerAppMax = 4;
 const hurriesMax = 32;
 
@@ -40,9 +47,15 @@ export const pacingTimes = {
   rest: 1_000,
   restPerMember: 1.5,
   restMax: 60_000,
-  /** A burst of publishes is over after this time without a publish; in a large grove after `restPerMember` for each member. */
+  /**
+   * A burst of publishes is over after this time without a publish; in a large grove after `restPerMember`
+   * for each member.
+   */
   pause: 500,
-  /** A burst holds a report back for this long at most, so that it reaches the leader within five seconds even past a silent neighbour. */
+  /**
+   * A burst holds a report back for this long at most, so that it reaches the leader within five seconds even
+   * past a silent neighbour.
+   */
   burstMax: 3_300,
   /** A second report after the start proves that the node runs, even after a quick restart. */
   afterStart: travelMsMax + 1_000,
@@ -67,8 +80,8 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
   }
 
   /**
-   * Cuts a long rest short for an app's result, which an operator may be waiting for. The progress of a fetch makes the rest long.
-   * A version allows only a few such cuts, so an app that flaps is paced.
+   * Cuts a long rest short for an app's result, which an operator may be waiting for. The progress of a fetch
+   * makes the rest long. A version allows only a few such cuts, so an app that flaps is paced.
    */
   hurry(app: string): void {
     const { restMs, hurriedBy = [] } = this.state;
@@ -109,7 +122,10 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
   }
 
   // g[impl report.burst]
-  /** A publish soon after a report is likely to be followed by another, which would outdate the next report at once. */
+  /**
+   * A publish soon after a report is likely to be followed by another, which would outdate the next report at
+   * once.
+   */
   notePublish(): void {
     const { burst, isPaced, due, restMs } = this.state;
     if (burst === 'none') {

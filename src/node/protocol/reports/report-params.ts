@@ -1,6 +1,6 @@
 /**
- * The grove params that a member's apps follow. A report names a param by a digest of five characters. The attachment `params` has
- * them app by app, and changes only with a definition or a mapping.
+ * The grove params that a member's apps follow. A report names a param by a digest of five characters. The
+ * attachment `params` has them app by app, and changes only with a definition or a mapping.
  */
 import { encodeBase64url } from '../encoding/base64.ts';
 import { isObject } from '../encoding/strict-json.ts';
@@ -23,7 +23,10 @@ export interface FollowedParams {
 const useBits = { checked: 1, required: 2 };
 
 // g[impl report.attachments]
-/** The three lists of all apps would repeat each digest, so the attachment has one digit for each param in their place. */
+/**
+ * The three lists of all apps would repeat each digest, so the attachment has one digit for each param in
+ * their place.
+ */
 export function paramsAttachment({ byApp, follows, ...lists }: FollowedParams): ReportFields {
   // A report lists the apps in trouble first, and a failure must not change this attachment.
   const apps = Object.fromEntries([...byApp].sort(([left], [right]) => (left < right ? -1 : 1)));
@@ -67,7 +70,10 @@ export function listsDigest(digests: string, digest: string): boolean {
 }
 
 // g[impl trial.patterns]
-/** The entries under which a report may list a follower of this param: its name, and each pattern that matches it, such as `flag-*`. */
+/**
+ * The entries under which a report may list a follower of this param: its name, and each pattern that matches
+ * it, such as `flag-*`.
+ */
 export function listedForms(name: string, isSecret: boolean): readonly string[] {
   const patterns = [...name.matchAll(/-/g)].map(({ index }) => `${name.slice(0, index)}-*`);
   return [name, ...(isSecret ? patterns.map(patternWithSecrets) : patterns)];
@@ -90,7 +96,10 @@ export function nameDigests(names: readonly string[] = []): string {
   return names.map(nameDigest).join('');
 }
 
-/** The upper 30 bits of the name's FNV-1a hash, in base64url. Some 250 digests fit a report, and only 20 long names. */
+/**
+ * The upper 30 bits of the name's FNV-1a hash, in base64url. Some 250 digests fit a report, and only 20 long
+ * names.
+ */
 export function nameDigest(name: string): string {
   let hash = 0x81_1c_9d_c5;
   for (let index = 0; index < name.length; index += 1)

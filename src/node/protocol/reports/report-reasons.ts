@@ -1,6 +1,7 @@
 /**
- * Seals the reason of a failure for the leader. Other members forward and store a report, and the output of a command can say more
- * about a site than they should know. The seal names the author and the app, so no member can pass off another's reason as its own.
+ * Seals the reason of a failure for the leader. Other members forward and store a report, and the output of a
+ * command can say more about a site than they should know. The seal names the author and the app, so no
+ * member can pass off another's reason as its own.
  */
 import { openSealed, type Recipient, type Sealing, sealFor } from '../crypto/hpke.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
@@ -19,7 +20,10 @@ const wordBytesMin = 40;
 
 /** Why an app fails. */
 export interface AppReason {
-  /** Grove's own words: a pattern, a path, an error of the system, a time-out. Empty in a stored report without `hasOwnReason`. */
+  /**
+   * Grove's own words: a pattern, a path, an error of the system, a time-out. Empty in a stored report
+   * without `hasOwnReason`.
+   */
   readonly own: string;
   /** What the failed command printed. Null unless the definition lets the leader see it. */
   readonly output: string | null;
@@ -28,7 +32,10 @@ export interface AppReason {
 }
 
 // g[impl report.reason]
-/** The text to seal: Grove's words on the first line, then the error in the output. Secrets must be hidden before, because a cut may split one. */
+/**
+ * The text to seal: Grove's words on the first line, then the error in the output. Secrets must be hidden
+ * before, because a cut may split one.
+ */
 export function reasonText({ own, output, ofUndo }: AppReason): string {
   const line = shortened(own.replaceAll('\n', ' '));
   if (!output && !ofUndo) return line;
@@ -53,7 +60,10 @@ function shortened(line: string): string {
   return withoutMiddle(fitted, reasonBytesMax);
 }
 
-/** The two parts of an opened text. With `tell_leader` and a command that printed nothing, Grove's words stand in for the output. */
+/**
+ * The two parts of an opened text. With `tell_leader` and a command that printed nothing, Grove's words stand
+ * in for the output.
+ */
 export function readReason(
   text: string,
   { hasOwnReason, tellsLeader }: Pick<ListedApp, 'hasOwnReason' | 'tellsLeader'>,
@@ -79,7 +89,10 @@ export function sealReason(
   return sealFor(leaderKey, utf8Bytes(text), contextOf(place), sealing);
 }
 
-/** Null for a reason that was sealed for another key. The text comes from a member, and may have any character. */
+/**
+ * Null for a reason that was sealed for another key. The text comes from a member, and may have any
+ * character.
+ */
 export function openReason(text: string, place: ReasonPlace, own: Recipient): string | null {
   const plain = openSealed(text, contextOf(place), own);
   return plain && new TextDecoder().decode(plain.subarray(-sealedBytesMax));

@@ -1,10 +1,13 @@
 /**
- * The relay of reports: one function from state and event to state and outputs, without clock, randomness or IO.
+ * The relay of reports: one function from state and event to state and outputs, without clock, randomness or
+ * IO.
  *
- * It has three parts, each with its own state and timers. No part calls another: this file hands each event to the parts that it concerns.
+ * It has three parts, each with its own state and timers. No part calls another: this file hands each event
+ * to the parts that it concerns.
  * - `report-pacing.ts`: when this node makes its own report.
  * - `report-routing.ts`: how reports reach the leader.
- * - `loss-evidence.ts`: the newest report of each member, and what the leader needs to find out that a member is off.
+ * - `loss-evidence.ts`: the newest report of each member, and what the leader needs to find out that a member
+ *   is off.
  */
 import { identityConflictMs } from '../limits.ts';
 import { isListed } from '../payload/member-list.ts';
@@ -44,7 +47,10 @@ export type RelayEvent =
   | { readonly type: 'link.gone'; readonly linkId: string; readonly loss: Omit<LostLink, 'fp'> | null }
   /** The peer got no link, because its program is too old. */
   | { readonly type: 'peer.refused'; readonly fingerprint: string; readonly now: number }
-  /** The apps or problems that a report lists may have changed. `resultOf`: the app whose run or probation has ended. */
+  /**
+   * The apps or problems that a report lists may have changed. `resultOf`: the app whose run or probation has
+   * ended.
+   */
   | { readonly type: 'facts.changed'; readonly resultOf?: string }
   /** The wall clock was stepped: the date of the last report no longer says what this node's clock shows. */
   | { readonly type: 'clock.moved' }
@@ -52,7 +58,9 @@ export type RelayEvent =
   | ReportsVerified
   /** This node's own report; null when nothing has changed. */
   | { readonly type: 'report.made'; readonly report: Report | null; readonly now: number }
-  /** The node may report again; a burst of publishes has paused, or lasted too long; the last report is old. */
+  /**
+   * The node may report again; a burst of publishes has paused, or lasted too long; the last report is old.
+   */
   | { readonly type: 'report.due' | 'pause.due' | 'burst.due' | 'pulse.due' }
   | { readonly type: 'relay.due'; readonly holdings?: Holdings | undefined }
   /** Look for unconfirmed reports; the leader may flood its own again; save the received ones. */
@@ -166,13 +174,15 @@ function changeMembership({ state, pacing, routing, evidence }: Turn, membership
 
 function hear({ state, pacing, routing, evidence }: Turn, verified: ReportsVerified): void {
   const { linkId, reports, batch, recounting = [], now } = verified;
-  // A node that hands on the leader's report in a batch takes the leader for a member: its rank is towards another leader.
+  // A node that hands on the leader's report in a batch takes the leader for a member: its rank is towards
+  // another leader.
   const message = batch === undefined ? verified : { ...verified, leaderCount: null };
   const leader = state.membership?.leaderFingerprint;
   if (leader === undefined) return;
   const known = (author: string) => state.known.get(author)?.report;
   const from = state.links.find((link) => link.linkId === linkId);
-  // The upstream neighbour now reaches the leader through this node, and two members must not vouch for each other.
+  // The upstream neighbour now reaches the leader through this node, and two members must not vouch for each
+  // other.
   if (batch !== undefined && evidence.isUpstream(from)) pacing.request('change');
   routing.hearNumbers(message);
   const taken = batch === undefined ? reports : reports.filter(({ fingerprint }) => fingerprint !== leader);
@@ -189,7 +199,10 @@ function hear({ state, pacing, routing, evidence }: Turn, verified: ReportsVerif
 }
 
 // g[impl report.conflicts]
-/** Members whose key two processes use, as this node saw it (`own`), as others report it, or as their reports show it. */
+/**
+ * Members whose key two processes use, as this node saw it (`own`), as others report it, or as their reports
+ * show it.
+ */
 export function conflictsOf(
   known: RelayState['known'],
   own: readonly string[],

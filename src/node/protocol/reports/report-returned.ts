@@ -1,6 +1,6 @@
 /**
- * The field `returned` of a report: replaced machines whose keys the author has refused. It is no code in `problems`, because nothing is
- * wrong with the author.
+ * The field `returned` of a report: replaced machines whose keys the author has refused. It is no code in
+ * `problems`, because nothing is wrong with the author.
  */
 import { isCount } from '../encoding/strict-json.ts';
 import type { Json, ReportFacts } from '../types.ts';

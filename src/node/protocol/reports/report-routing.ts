@@ -1,19 +1,22 @@
 /**
  * How the reports of members reach the leader.
  *
- * The leader needs a report from every member, but has links with only a few of them, and no node has a map of the grove. Sending
- * every report over every link would cost each member traffic in proportion to the size of the grove.
+ * The leader needs a report from every member, but has links with only a few of them, and no node has a map
+ * of the grove. Sending every report over every link would cost each member traffic in proportion to the size
+ * of the grove.
  *
- * So only the leader's own report is flooded over every link. Each node counts the links that this report took to arrive, and calls the
- * count its rank. Reports of members go the opposite way: a node hands them to one neighbour of lower rank, in numbered batches.
- * The neighbour confirms a batch when it has a way for the reports in turn. Without a confirmation the batch goes to another
- * neighbour. A node that has no neighbour left asks the leader for a new report, which sets all ranks anew.
+ * So only the leader's own report is flooded over every link. Each node counts the links that this report
+ * took to arrive, and calls the count its rank. Reports of members go the opposite way: a node hands them to
+ * one neighbour of lower rank, in numbered batches. The neighbour confirms a batch when it has a way for the
+ * reports in turn. Without a confirmation the batch goes to another neighbour. A node that has no neighbour
+ * left asks the leader for a new report, which sets all ranks anew.
  *
  * What must always hold:
- * - Confirmations set the pace. A link carries a bounded amount of unconfirmed reports, so a slow line never overflows its buffer.
+ * - Confirmations set the pace. A link carries a bounded amount of unconfirmed reports, so a slow line never
+ *   overflows its buffer.
  * - Reports go only to a neighbour that is nearer to the leader, so they never travel in a circle.
- * - A report stays in `outbox` or `handed` until a neighbour confirms it or a newer report of its author replaces it. The
- *   node may withdraw its own waiting report when a newer report is due.
+ * - A report stays in `outbox` or `handed` until a neighbour confirms it or a newer report of its author
+ *   replaces it. The node may withdraw its own waiting report when a newer report is due.
  * - Authors sign their reports, so a relaying node can delay a report but cannot change it.
  */
 import { utf8Length } from '../encoding/bytes.ts';
@@ -54,7 +57,10 @@ export interface RoutingState {
   readonly askedCount: number;
   /** Whether this node has stepped back since the leader's report gave it its rank. */
   readonly hasSteppedBack: boolean;
-  /** On the leader: it rests after a flood, with a newer report `pending`, or `asked` for one. The timer `telling` ends the rest. */
+  /**
+   * On the leader: it rests after a flood, with a newer report `pending`, or `asked` for one. The timer
+   * `telling` ends the rest.
+   */
   readonly flood: 'idle' | 'resting' | 'pending' | 'asked';
   /** The leader's report that this node sent last. */
   readonly flooded: Report | null;
@@ -76,7 +82,10 @@ export interface HandedBatch {
 
 /** Of one link. This fills a megabit at a round trip of a second. */
 const unconfirmedBytesMax = 128 * 1_024;
-/** For so many unconfirmed bytes a link gets another period of the watch: a slow line with a backlog is not a dead one. */
+/**
+ * For so many unconfirmed bytes a link gets another period of the watch: a slow line with a backlog is not a
+ * dead one.
+ */
 const bytesPerPeriod = 2 * shortLineBytesMax;
 
 /** Milliseconds. */
@@ -87,7 +96,10 @@ export const routingTimes = {
   answerRest: 1_000,
   /** Reports wait this long for others to share a line with. */
   relay: 100,
-  /** When a batch stays unconfirmed for one to two of these periods, all batches of its link go to another neighbour. */
+  /**
+   * When a batch stays unconfirmed for one to two of these periods, all batches of its link go to another
+   * neighbour.
+   */
   watch: 600,
   /** Reports that were handed on in this time before a link ended may be lost. */
   resend: 5 * 60_000,
@@ -128,8 +140,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.lost-links]
   /**
-   * A site whose only link is back still holds the report that names its hub as lost. If that were the site's last word, the hub's
-   * report of its death would read as a broken link between two running members. Returns whether such a report was withdrawn.
+   * A site whose only link is back still holds the report that names its hub as lost. If that were the site's
+   * last word, the hub's report of its death would read as a broken link between two running members. Returns
+   * whether such a report was withdrawn.
    */
   withdrawOwn(regainedPeer: string): boolean {
     const { fingerprint, membership, links } = this.facts;
@@ -147,7 +160,10 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   }
 
   // g[impl report.resend]
-  /** Confirmed reports may have been lost with the peer's process, also when a link to its next process replaced this link. */
+  /**
+   * Confirmed reports may have been lost with the peer's process, also when a link to its next process
+   * replaced this link.
+   */
   resend({ linkId, fingerprint }: RelayLink, lostMs: number | null): void {
     const { known, membership } = this.facts;
     const gone = [...this.state.ways].flatMap(([author, way]) => (way === linkId ? [author] : []));
@@ -167,7 +183,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     this.facts.links = links.map((link) => ({ ...link, leaderCount: 0, rank: 0 }));
     const direct = links.find(({ fingerprint }) => fingerprint === membership?.leaderFingerprint);
     this.facts.rank = isLeading(this.facts) ? 0 : direct === undefined ? null : 1;
-    // On the new leader the waiting reports have arrived. It empties its outbox, because it has no next hop, and would confirm no batch.
+    // On the new leader the waiting reports have arrived. It empties its outbox, because it has no next hop,
+    // and would confirm no batch.
     if (isLeading(this.facts)) Object.assign(this.state, { outbox: [], handed: [] });
     // The new leader's only report may have arrived before the payload of its first term.
     if (direct !== undefined) this.#flood(direct.linkId);
@@ -206,7 +223,10 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     if (asks !== undefined) this.#hearQuestion(linkId, asks, now);
   }
 
-  /** Floods a new report of the leader, and queues those of members. `fresh`: the authors whose reports were new here. */
+  /**
+   * Floods a new report of the leader, and queues those of members. `fresh`: the authors whose reports were
+   * new here.
+   */
   relay({ linkId, rank, leaderCount, batch, repeated }: ReportsVerified, fresh: readonly string[]): void {
     const leader = this.facts.membership?.leaderFingerprint ?? '';
     // A node that starts again knows the leader's report from its disk, and has no rank yet.
@@ -227,8 +247,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.reminder]
   /**
-   * Sends the newest known reports of these authors back towards them, because no node takes reports under lower counts. The
-   * leader gets its own newest report from every member that opens a link.
+   * Sends the newest known reports of these authors back towards them, because no node takes reports under
+   * lower counts. The leader gets its own newest report from every member that opens a link.
    */
   remind(linkId: string, authors: readonly string[]): void {
     const members = authors.filter((author) => author !== this.facts.membership?.leaderFingerprint);
@@ -236,7 +256,10 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     if (entries.length > 0) this.#send(linkId, { entries });
   }
 
-  /** Sends a reminder to the author, or to every neighbour, because one of them handed on the author's last report. */
+  /**
+   * Sends a reminder to the author, or to every neighbour, because one of them handed on the author's last
+   * report.
+   */
   passReminder(author: string, from: string): void {
     const others = this.facts.links.filter(({ linkId }) => linkId !== from);
     const direct = others.filter(({ fingerprint }) => fingerprint === author);
@@ -246,7 +269,10 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   // The leader's report, flooded over every link.
 
   // g[impl terms.key-place] g[impl healing.dismissed]
-  /** A member queues its report. The leader floods it, after the pause between floods unless the report is urgent. */
+  /**
+   * A member queues its report. The leader floods it, after the pause between floods unless the report is
+   * urgent.
+   */
   sendOwn(report: Report): void {
     const { flood, flooded } = this.state;
     if (!isLeading(this.facts)) this.#queue([this.facts.fingerprint]);
@@ -283,10 +309,12 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.way-lost]
   /**
-   * Asks the leader for a newer report when no neighbour has a lower rank. That report travels over working links, and sets the ranks anew.
+   * Asks the leader for a newer report when no neighbour has a lower rank. That report travels over working
+   * links, and sets the ranks anew.
    *
-   * A question can be lost on a dead link, or reach a hub before that hub has a link with the leader. So each link carries it
-   * once, including links that open later. Otherwise the reports would wait for minutes, and their running authors count as off.
+   * A question can be lost on a dead link, or reach a hub before that hub has a link with the leader. So each
+   * link carries it once, including links that open later. Otherwise the reports would wait for minutes, and
+   * their running authors count as off.
    */
   #ask(over: readonly RelayLink[]): void {
     const asks = this.#leaderReport?.report.count;
@@ -329,8 +357,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.relay]
   /**
-   * Hands waiting reports to the next hop, if there is one, and returns its link. It confirms the received batches also while
-   * their reports wait for a slow line: otherwise every site behind a hub would send its report again.
+   * Hands waiting reports to the next hop, if there is one, and returns its link. It confirms the received
+   * batches also while their reports wait for a slow line: otherwise every site behind a hub would send its
+   * report again.
    */
   handOn(holdings: Holdings | undefined): RelayLink | undefined {
     this.state.isSending = false;
@@ -367,7 +396,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     let [taken, lines] = [0, 0];
     const chunks = new Set<string>();
     do {
-      // A full link whose batches are all late gets an empty one. Its peer may have lost their numbers, and would never confirm them.
+      // A full link whose batches are all late gets an empty one. Its peer may have lost their numbers, and
+      // would never confirm them.
       const authors = room > 0 ? outbox.slice(taken, taken + reportsEntriesMax) : [];
       const entries = fillLine(authors.map((author) => this.facts.known.get(author)?.report));
       taken += entries.length;
@@ -418,7 +448,10 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     if (this.state.outbox.length > 0) this.#handOnSoon();
   }
 
-  /** Takes reports that came back out of the sent batches. The neighbour's confirmation may only mean that it returned them to this node. */
+  /**
+   * Takes reports that came back out of the sent batches. The neighbour's confirmation may only mean that it
+   * returned them to this node.
+   */
   #takeBack(authors: readonly string[]): void {
     const back = new Set(authors);
     const isBack = (author: string) => back.has(author);
@@ -445,7 +478,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     const isOverdue = ({ age, periods, linkId }: HandedBatch) =>
       age === 'due' && periods > Math.floor(bytesOf(this.#handedOver(linkId)) / bytesPerPeriod);
     const silent = new Set(handed.filter(isOverdue).map(({ linkId }) => linkId));
-    // Younger batches on a silent link are due as well: their reports may have replaced those of the overdue batch.
+    // Younger batches on a silent link are due as well: their reports may have replaced those of the overdue
+    // batch.
     const due = handed.filter(({ linkId, age }) => silent.has(linkId) && age !== 'late');
     const nextAge = ({ age, linkId }: HandedBatch) =>
       age !== 'late' && !silent.has(linkId) ? 'due' : 'late';
@@ -468,11 +502,13 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.step-back]
   /**
-   * Without a neighbour nearer to the leader, this node takes the rank after the nearest of those that have the leader's
-   * newest report. Neighbours that handed on to this node learn the new rank before reports come back to them.
+   * Without a neighbour nearer to the leader, this node takes the rank after the nearest of those that have
+   * the leader's newest report. Neighbours that handed on to this node learn the new rank before reports come
+   * back to them.
    *
-   * It does so once for each report of the leader. While the leader is off, the neighbours step back too, and each further step would
-   * send all waiting reports to and fro again. A node that loses a second route asks the leader for a new report instead.
+   * It does so once for each report of the leader. While the leader is off, the neighbours step back too, and
+   * each further step would send all waiting reports to and fro again. A node that loses a second route asks
+   * the leader for a new report instead.
    */
   #stepBack(): RelayLink | undefined {
     if (this.facts.rank === null || isLeading(this.facts) || this.state.hasSteppedBack) return undefined;
@@ -496,7 +532,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 }
 
 /**
- * Whether the leader's report must be flooded immediately: a successor must learn of a moved recovery key or a dismissed loss.
+ * Whether the leader's report must be flooded immediately: a successor must learn of a moved recovery key or
+ * a dismissed loss.
  */
 function isUrgent(report: Report, earlier: Report): boolean {
   const keyPlaceOf = (one: Report) => JSON.stringify(detailsOf(one).recoveryKey);

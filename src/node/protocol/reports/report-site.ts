@@ -1,6 +1,7 @@
 /**
- * What a report says of its site only for people to read: the machine, and the hand edits that were repaired. Both are short lists, because
- * members are on metered lines. The leader's own report has neither, because it goes over every link every few minutes.
+ * What a report says of its site only for people to read: the machine, and the hand edits that were repaired.
+ * Both are short lists, because members are on metered lines. The leader's own report has neither, because it
+ * goes over every link every few minutes.
  */
 import { isCount } from '../encoding/strict-json.ts';
 import { isName } from '../payload/names.ts';

@@ -1,7 +1,8 @@
 /**
- * The status lines of a member's apps: what their passing health checks print after `status: `. They are a command's output, so they are
- * sealed for the leader like the reason of a failure. All lines of a member share one seal, because a seal is as long as a typical line.
- * The seal is the attachment `status`, so a link carries it again only when a line has changed.
+ * The status lines of a member's apps: what their passing health checks print after `status: `. They are a
+ * command's output, so they are sealed for the leader like the reason of a failure. All lines of a member
+ * share one seal, because a seal is as long as a typical line. The seal is the attachment `status`, so a link
+ * carries it again only when a line has changed.
  */
 import { openSealed, type Recipient, type Sealing, sealFor } from '../crypto/hpke.ts';
 import { utf8Bytes, utf8Length } from '../encoding/bytes.ts';
@@ -14,7 +15,10 @@ import { attachmentReader } from './report-attachments.ts';
 export interface StatusLine {
   readonly app: string;
   readonly text: string;
-  /** When the line was last printed, by its machine's wall clock. Absent while passing checks keep the line current. */
+  /**
+   * When the line was last printed, by its machine's wall clock. Absent while passing checks keep the line
+   * current.
+   */
   readonly printedMs?: number;
 }
 
@@ -63,7 +67,10 @@ export const sealedStatusOf = attachmentReader('status', ({ sealed }) =>
   typeof sealed === 'string' ? sealed : null,
 );
 
-/** Empty for lines that were sealed for another key. They come from a member, so a row of another form is left out. */
+/**
+ * Empty for lines that were sealed for another key. They come from a member, so a row of another form is left
+ * out.
+ */
 export function openStatus(sealed: string, author: string, own: Recipient): readonly StatusLine[] {
   const plain = openSealed(sealed, contextOf(author), own);
   const parsed = plain && parseStrictJson(plain);

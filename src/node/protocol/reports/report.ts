@@ -1,7 +1,7 @@
 /**
- * The report that each member sends about itself: its version, the state of its apps, its problems, and members it
- * lost. The author signs the report, so any member may forward it. Every member can read it, so it holds codes,
- * numbers and the names of `report-details.ts`, but no values or addresses.
+ * The report that each member sends about itself: its version, the state of its apps, its problems, and
+ * members it lost. The author signs the report, so any member may forward it. Every member can read it, so it
+ * holds codes, numbers and the names of `report-details.ts`, but no values or addresses.
  */
 
 import { isPublicKey } from '../crypto/keys.ts';

@@ -1,9 +1,10 @@
 /**
  * Shortens what a program has printed, and keeps its error.
  *
- * The end of an output is seldom the error: Node, Ruby, PHP and Java print the stack after it, and systemd starts a dying service again and again.
- * So lines are chosen by their worth, and keep their order. The patterns only rank lines: of an unknown kind of output, the end remains.
- * Secrets must be hidden before, because a cut may split one.
+ * The end of an output is seldom the error: Node, Ruby, PHP and Java print the stack after it, and systemd
+ * starts a dying service again and again. So lines are chosen by their worth, and keep their order. The
+ * patterns only rank lines: of an unknown kind of output, the end remains. Secrets must be hidden before,
+ * because a cut may split one.
  */
 import { utf8Bytes } from '../encoding/bytes.ts';
 
@@ -67,7 +68,10 @@ export function errorExcerpt(output: string, bytesMax: number, linesMax = bytesM
   return choose(telling.length > 0 ? telling : lines, bytesMax, linesMax);
 }
 
-/** Keeps each message once, and none that `shown` has: a service that systemd starts again logs its error again. */
+/**
+ * Keeps each message once, and none that `shown` has: a service that systemd starts again logs its error
+ * again.
+ */
 export function withoutRepeats(output: string, shown: string): string {
   const seen = new Set(linesOf(shown).map(({ message }) => message));
   return linesOf(output)
@@ -93,7 +97,10 @@ function linesOf(output: string): readonly Line[] {
   });
 }
 
-/** The last of the surest errors, the last line, the line that may continue that error, other errors, and then the rest from its end. */
+/**
+ * The last of the surest errors, the last line, the line that may continue that error, other errors, and then
+ * the rest from its end.
+ */
 function choose(lines: readonly Line[], bytesMax: number, linesMax: number): string {
   const backwards = lines.toReversed();
   const telling = backwards.filter(({ isNoise }) => !isNoise);

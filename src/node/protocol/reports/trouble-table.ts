@@ -1,30 +1,46 @@
 /**
  * What each trouble of an app means: for the commands that wait, for a trial, and for the leader's advice.
  *
- * What must always hold: a rule about several codes is a column here, and no list in another file. A member can report only a code that has a row here.
+ * What must always hold: a rule about several codes is a column here, and no list in another file. A member
+ * can report only a code that has a row here.
  */
 
 /** The `--wait` of a command that changes values, and that of the three commands with these names. */
 type WaitKind = 'change' | 'retry' | 'restart' | 'rollout';
 
 interface TroubleMeaning {
-  /** `busy`: it may end by itself at any moment. `waiting`: it ends at a time that the report names. `stuck`: somebody has to act. */
+  /**
+   * `busy`: it may end by itself at any moment. `waiting`: it ends at a time that the report names. `stuck`:
+   * somebody has to act.
+   */
   readonly outcome: 'busy' | 'waiting' | 'stuck';
   /** The app has failed, or has refused what it was given. Any other trouble only delays it. */
   readonly isFailure?: true;
-  /** The member has refused the definition. A wait prints that at once, so that the operator can remove the cause. */
+  /**
+   * The member has refused the definition. A wait prints that at once, so that the operator can remove the
+   * cause.
+   */
   readonly isRefusal?: true;
   /** Every good change passes through it. */
   readonly isRoutine?: true;
-  /** The change has not begun, so a trial counts neither time nor setbacks. The member bounds the wait itself, with another code. */
+  /**
+   * The change has not begun, so a trial counts neither time nor setbacks. The member bounds the wait itself,
+   * with another code.
+   */
   readonly isBeforeChange?: true;
   /** Only an app that has passed its last change has it, unless another trouble says otherwise. */
   readonly isAfterChange?: true;
   /** The app runs nothing yet, so a trial learns nothing from it. */
   readonly isIdle?: true;
-  /** The kinds of wait for which this trouble is the member's final answer. Those waits end at once, even before an explicit `--timeout`. */
+  /**
+   * The kinds of wait for which this trouble is the member's final answer. Those waits end at once, even
+   * before an explicit `--timeout`.
+   */
   readonly ends?: readonly WaitKind[];
-  /** `skipped`: the member does not restart the app. `unaffected`: the trouble holds back only the grove's changes. */
+  /**
+   * `skipped`: the member does not restart the app. `unaffected`: the trouble holds back only the grove's
+   * changes.
+   */
   readonly restart?: 'skipped' | 'unaffected';
   /** The narrowest command of the leader that ends the trouble, once its cause is gone. */
   readonly remedy?: 'retry' | 'restart';

@@ -1,6 +1,6 @@
 /**
- * Which secrets a member could read before it was removed, left a group, or ceased to be the leader or a standby. Sealing them
- * anew does not help: the member may have written the values down.
+ * Which secrets a member could read before it was removed, left a group, or ceased to be the leader or a
+ * standby. Sealing them anew does not help: the member may have written the values down.
  */
 
 import { isNextVersion } from '../leaders/takeover-numbers.ts';
@@ -21,7 +21,10 @@ export interface Exposure {
   readonly mayHaveRead: readonly string[];
   /** For a member that stays: the number of the payload with which it left a group. */
   readonly leftAtSeq?: number;
-  /** For a former leader or standby, in place of the two lists: this node's last payload with that role, and its first without. */
+  /**
+   * For a former leader or standby, in place of the two lists: this node's last payload with that role, and
+   * its first without.
+   */
   readonly role?: { readonly heldAtSeq: number; readonly endedAtSeq: number };
 }
 
@@ -35,7 +38,10 @@ export interface AwaitedSecret {
   readonly runsSeq: number | null;
 }
 
-/** The secrets of all levels by their place, which also has the secret under trial. The key of the grove's secret is its name. */
+/**
+ * The secrets of all levels by their place, which also has the secret under trial. The key of the grove's
+ * secret is its name.
+ */
 export function secretsByKey(payload: Payload): ReadonlyMap<string, readonly SealedValue[]> {
   return groupedBy(allSecrets(payload), secretKey);
 }
@@ -89,8 +95,8 @@ export function groupExposuresOf(before: Payload, after: Payload): readonly Expo
 
 // g[impl secret.former-roles]
 /**
- * One record for each member whose role as leader or standby ends with `after`. The role opens every secret, so the record has numbers and
- * no names: a stolen leader could unset a secret that a recovery brings back.
+ * One record for each member whose role as leader or standby ends with `after`. The role opens every secret,
+ * so the record has numbers and no names: a stolen leader could unset a secret that a recovery brings back.
  */
 export function roleExposuresOf(before: Payload, after: Payload): readonly Exposure[] {
   const staying = leaderAndStandbys(after);

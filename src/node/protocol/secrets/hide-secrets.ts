@@ -1,6 +1,6 @@
 /**
- * Hides the values of secrets in a text, such as an error or the output of a command. The text may have a value in quotes or with
- * escapes, so every form that `quoting.ts` can write is hidden.
+ * Hides the values of secrets in a text, such as an error or the output of a command. The text may have a
+ * value in quotes or with escapes, so every form that `quoting.ts` can write is hidden.
  */
 import { base64nopad } from '@scure/base';
 import { utf8Bytes } from '../encoding/bytes.ts';
@@ -12,15 +12,22 @@ export const secretMark = '[secret]';
 const secretLinesMax = 512;
 /** A shorter line of a multi-line secret, such as a brace, is too common in other text to be hidden there. */
 export const secretLineCharactersMin = 8;
-/** A template writes each field of a secret record by itself. A shorter one, such as a prefix length, is no password. */
+/**
+ * A template writes each field of a secret record by itself. A shorter one, such as a prefix length, is no
+ * password.
+ */
 const secretFieldCharactersMin = 4;
-/** Any password of four letters is valid base64, and its three bytes would be found in other text by chance. */
+/**
+ * Any password of four letters is valid base64, and its three bytes would be found in other text by chance.
+ */
 const decodedBytesMin = 4;
 const tokenCharactersMin = 20;
 /** Bounds the size of a pattern. A longer secret is found only in the forms that helpers write. */
 const escapedCharactersMax = 1_024;
 
-/** The texts by which secrets can appear: whole and line by line, as they are and as each helper writes them. */
+/**
+ * The texts by which secrets can appear: whole and line by line, as they are and as each helper writes them.
+ */
 export function secretForms(secrets: readonly string[], lineCharactersMin = 1): readonly string[] {
   const forms = withFields(secrets).flatMap((secret) =>
     withLines(secret, lineCharactersMin).flatMap(writtenForms),
@@ -31,8 +38,9 @@ export function secretForms(secrets: readonly string[], lineCharactersMin = 1): 
 }
 
 /**
- * A secret within a longer text in base64, such as `user:password` of Basic authentication, begins at one of three places of a group
- * of bytes. For each, these are the characters that the secret alone decides, and those with which the text ends if the secret does.
+ * A secret within a longer text in base64, such as `user:password` of Basic authentication, begins at one of
+ * three places of a group of bytes. For each, these are the characters that the secret alone decides, and
+ * those with which the text ends if the secret does.
  */
 function base64Forms(secret: string): readonly string[] {
   const bytes = utf8Bytes(secret);
@@ -50,7 +58,10 @@ function base64Forms(secret: string): readonly string[] {
   return [...forms, ...forms.map((form) => form.replaceAll('+', '-').replaceAll('/', '_'))];
 }
 
-/** The password of an address as it is written and as it is meant, and the address's tokens. Empty for a text that is no address with a password. */
+/**
+ * The password of an address as it is written and as it is meant, and the address's tokens. Empty for a text
+ * that is no address with a password.
+ */
 export function passwordsOfAddress(secret: string): readonly string[] {
   if (!/^[a-z][a-z0-9+.:-]{0,40}:\/\/\S+$/i.test(secret)) return [];
   // The path of a webhook may have an `@`, and its port is no password.
@@ -103,8 +114,9 @@ export function hideSecrets(text: string, secrets: readonly string[]): string {
 }
 
 /**
- * Finds all places before it replaces any: one after the other, a form that overlaps another would leave a piece of it,
- * and a secret such as `sec` would be found in the marks. The first `cutLength` characters are hidden too.
+ * Finds all places before it replaces any: one after the other, a form that overlaps another would leave a
+ * piece of it, and a secret such as `sec` would be found in the marks. The first `cutLength` characters are
+ * hidden too.
  */
 export function hideForms(text: string, forms: readonly string[], cutLength = 0): string {
   if (forms.length === 0) return text;
@@ -133,7 +145,10 @@ function anySpelling(form: string, charactersMax?: number): RegExp {
   return new RegExp([...form].slice(0, charactersMax).map(spellingsOf).join(''), 'g');
 }
 
-/** A pattern for one character in an address. Programs disagree on which characters they encode, and on the case of hex digits. */
+/**
+ * A pattern for one character in an address. Programs disagree on which characters they encode, and on the
+ * case of hex digits.
+ */
 function spellingsOf(character: string): string {
   const code = character.charCodeAt(0);
   // In a command's output, each character stands for one byte.

@@ -1,13 +1,14 @@
 /**
  * The rule that a secret gains no reader by accident.
  *
- * Who can open a secret follows from many parts of a payload: the level of the value, its named readers, the lists of the groups, the
- * members and the standbys. So a command that seems to be about something else, such as a revert that puts a member back into a group,
- * can hand a password over, and no later version takes that back. The leader therefore does not check each command. It compares the
- * readers of every secret in the payload in force and in the drafted one.
+ * Who can open a secret follows from many parts of a payload: the level of the value, its named readers, the
+ * lists of the groups, the members and the standbys. So a command that seems to be about something else, such
+ * as a revert that puts a member back into a group, can hand a password over, and no later version takes that
+ * back. The leader therefore does not check each command. It compares the readers of every secret in the
+ * payload in force and in the drafted one.
  *
- * What must always hold: every new reader is named to the operator, and the draft is refused unless the change asks for that reader.
- * A kind of change that this file does not list asks for none.
+ * What must always hold: every new reader is named to the operator, and the draft is refused unless the
+ * change asks for that reader. A kind of change that this file does not list asks for none.
  */
 
 import { fewOf } from '../encoding/few-of.ts';
@@ -35,8 +36,9 @@ interface GainedReaders extends ReaderChange {
 
 // g[impl secret.new-readers]
 /**
- * A value is compared with the earlier value of its place, so a member that moves between two groups with a secret of one name is a new
- * reader. A value on a new place is compared with the readers of its name on all levels. A new name has no new readers.
+ * A value is compared with the earlier value of its place, so a member that moves between two groups with a
+ * secret of one name is a new reader. A value on a new place is compared with the readers of its name on all
+ * levels. A new name has no new readers.
  */
 export function gainedReaders(before: Payload, after: Payload): readonly GainedReaders[] {
   const earlier = allSecrets(before);
@@ -65,7 +67,10 @@ export function gainedReaders(before: Payload, after: Payload): readonly GainedR
   });
 }
 
-/** The secrets of `after`, without the unchanged ones of single members: their readers change only with the leader and the standbys. */
+/**
+ * The secrets of `after`, without the unchanged ones of single members: their readers change only with the
+ * leader and the standbys.
+ */
 function withoutSettled(before: Payload, after: Payload): readonly SealedValue[] {
   return [...secretsOf(after), ...unsettledAmong(after.members)(levelSecrets(before))(levelSecrets(after))];
 }
@@ -100,7 +105,10 @@ export function lostReaders(before: Payload, after: Payload): readonly ReaderCha
 /** An operator asks for these changes to let a member in, or to let it lead. */
 const admittingKinds: readonly Change['kind'][] = ['invite', 'enrol', 'standby', 'hand-over', 'take-over'];
 
-/** `admin`: an admin chose the label for this key. `reused`: a member had it before. `unknown`: the machine may have chosen it. */
+/**
+ * `admin`: an admin chose the label for this key. `reused`: a member had it before. `unknown`: the machine
+ * may have chosen it.
+ */
 export type LabelOrigin = 'admin' | 'reused' | 'unknown';
 
 // g[impl secret.unasked-readers] g[impl secret.first-for-all]
@@ -141,7 +149,10 @@ export function refuseUnaskedReaders(
 }
 
 // g[impl secret.unasked-readers]
-/** Nothing takes a secret back from a member, so in a grove with groups all members get a new one only on request. */
+/**
+ * Nothing takes a secret back from a member, so in a grove with groups all members get a new one only on
+ * request.
+ */
 export function refuseUnnamedReaders(before: Payload, after: Payload, change: Change): Refused | null {
   if (change.kind !== 'settings' || change.derivedFrom === 'history' || !after.groups?.length) return null;
   const unnamed = (change.secrets ?? []).filter((one) => one.on === undefined && one.for === undefined);
@@ -196,7 +207,10 @@ function editOf(change: Change): SettingsEdit {
 /** Members and secrets that one sentence names, and sentences about one change. */
 const namedMax = 10;
 
-/** Sentences without a full stop, such as "clinic-3 can now read vpn-key on north". Secrets with the same members share one. */
+/**
+ * Sentences without a full stop, such as "clinic-3 can now read vpn-key on north". Secrets with the same
+ * members share one.
+ */
 export function describeReaders(
   payload: Payload,
   changes: readonly (ReaderChange & { readonly opensToAll?: boolean })[],
@@ -222,8 +236,8 @@ export function someOf(names: readonly string[]): string {
 }
 
 /**
- * Fingerprints of the members that the value is for, whether or not they have its key yet. For a value under trial: after the
- * promotion. The leader and the standbys read every secret, and may be missing here.
+ * Fingerprints of the members that the value is for, whether or not they have its key yet. For a value under
+ * trial: after the promotion. The leader and the standbys read every secret, and may be missing here.
  */
 export function meantReaders(payload: Payload, secret: SealedValue): readonly string[] {
   const { on } = secret;
@@ -241,8 +255,9 @@ export function isForAll(payload: Payload, secret: SealedValue): boolean {
 }
 
 /**
- * A value that moved, as to a member's replacement, keeps its sealed text. The readers that a trial names hold for its own values, which
- * keep its number, and not for a value that aborts the trial or is set beside it.
+ * A value that moved, as to a member's replacement, keeps its sealed text. The readers that a trial names
+ * hold for its own values, which keep its number, and not for a value that aborts the trial or is set beside
+ * it.
  */
 function earlierValuesAmong(
   earlier: readonly SealedValue[],

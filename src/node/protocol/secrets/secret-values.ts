@@ -1,6 +1,6 @@
 /**
- * Encrypts the values of secret params and wraps the keys of these values for members. A member's Ed25519 key serves in
- * its Montgomery form, so members need no second key.
+ * Encrypts the values of secret params and wraps the keys of these values for members. A member's Ed25519 key
+ * serves in its Montgomery form, so members need no second key.
  */
 import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { FpInvertBatch } from '@noble/curves/abstract/modular.js';
@@ -98,8 +98,8 @@ function montgomery(publicKeys: readonly string[]): readonly Uint8Array[] {
 }
 
 /**
- * Ed25519 keys in Montgomery form, u = (1 + y) / (1 - y). One division serves all of them, because it takes longer than the rest of
- * wrapping a key.
+ * Ed25519 keys in Montgomery form, u = (1 + y) / (1 - y). One division serves all of them, because it takes
+ * longer than the rest of wrapping a key.
  */
 function convertKeys(publicKeys: readonly string[]): readonly Uint8Array[] {
   if (publicKeys.length === 0) return [];

@@ -1,6 +1,7 @@
 /**
- * The secret params in a payload. `secrets` has one entry for the grove key, wrapped for each member in the order of
- * `members`, and one for each secret: sealed with the grove key, or with a key of its own for the members it names.
+ * The secret params in a payload. `secrets` has one entry for the grove key, wrapped for each member in the
+ * order of `members`, and one for each secret: sealed with the grove key, or with a key of its own for the
+ * members it names.
  */
 
 import { sha256Hex } from '../crypto/hash.ts';
@@ -84,8 +85,8 @@ export function readersOf(payload: Pick<Payload, 'secrets' | 'members'>, secret:
 
 // g[impl secret.rows]
 /**
- * The rows for the table of params. Instead of its value a secret has a hash of the sealed value and its keys, which changes
- * whenever opening it may have another result.
+ * The rows for the table of params. Instead of its value a secret has a hash of the sealed value and its
+ * keys, which changes whenever opening it may have another result.
  */
 export function paramRows(payload: Pick<Payload, 'params' | 'secrets'>): readonly Param[] {
   const secrets = secretsOf(payload);
@@ -136,8 +137,8 @@ export function changedSecrets(
 }
 
 /**
- * Stands in `for` in place of a wrapped key while the leader lacks the reader's public key. It has the form of one, because the
- * signed form requires a key for each reader.
+ * Stands in `for` in place of a wrapped key while the leader lacks the reader's public key. It has the form
+ * of one, because the signed form requires a key for each reader.
  */
 export const pendingKey = 'A'.repeat(wrappedKeyCharacters);
 

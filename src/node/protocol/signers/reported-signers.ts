@@ -1,4 +1,7 @@
-/** A list of signers as a report has it, and how two lists are compared. A report is short, so it names only the first keys. */
+/**
+ * A list of signers as a report has it, and how two lists are compared. A report is short, so it names only
+ * the first keys.
+ */
 
 import { sha256Hex } from '../crypto/hash.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
@@ -55,7 +58,10 @@ export function shownSigners({ serial, keys, count }: ReportedSigners): ShownSig
   return { serial, keys: keys.map((key) => prefix + key), keys_count: count };
 }
 
-/** Whether a member's report proves that it refuses this key. A missing list, or the first keys of a long one, prove nothing. */
+/**
+ * Whether a member's report proves that it refuses this key. A missing list, or the first keys of a long one,
+ * prove nothing.
+ */
 export function refusesSigner(list: ShownSigners | null, signer: string): boolean {
   if (list === null || list.keys_count > list.keys.length) return false;
   return !list.keys.some((start) => signer.startsWith(start));

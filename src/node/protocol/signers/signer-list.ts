@@ -1,20 +1,24 @@
 /**
- * The list of the keys whose signed apps a machine runs. It has one format in git, in the line for a new machine, in the
- * definition that replaces it, and in root's file:
+ * The list of the keys whose signed apps a machine runs. It has one format in git, in the line for a new
+ * machine, in the definition that replaces it, and in root's file:
  *
  *     # serial 2
  *     safe ssh-ed25519 AAAA…
  *     daily ssh-ed25519 AAAA… a comment
  *
- * The problem: a wrong list can be fixed only by a key that it contains, and a stolen leader can publish every list that was
- * ever signed. So a machine takes a list only if the key that signed it stays trusted, the key from the safe stays trusted, and
- * no retired key can come back. The serial number orders the lists. It stands in a comment, so that OpenSSH reads the file too.
+ * The problem: a wrong list can be fixed only by a key that it contains, and a stolen leader can publish
+ * every list that was ever signed. So a machine takes a list only if the key that signed it stays trusted,
+ * the key from the safe stays trusted, and no retired key can come back. The serial number orders the lists.
+ * It stands in a comment, so that OpenSSH reads the file too.
  */
 import type { Result } from '../types.ts';
 import { fingerprintOfSshKey, isSshKeyType } from './ssh-key.ts';
 
 export interface SignerKey {
-  /** Type and key without a comment: `ssh-ed25519 AAAA…`. It has no character that a shell reads inside quotes. */
+  /**
+   * Type and key without a comment: `ssh-ed25519 AAAA…`. It has no character that a shell reads inside
+   * quotes.
+   */
   readonly key: string;
   /** As `SignedApp.signer`. */
   readonly fingerprint: string;
@@ -39,7 +43,9 @@ const serialComment = /(?:^|\s)#\s*serial[\s:]*(\d.*)$/i;
 /** Every public key begins so in base64, and is longer. */
 const anyKey = /AAAA[A-Za-z0-9+/]{40}/;
 
-/** Empty lines and lines that begin with `#` are skipped. The serial number may also end the line of a key. */
+/**
+ * Empty lines and lines that begin with `#` are skipped. The serial number may also end the line of a key.
+ */
 export function parseAppSigners(text: string): AppSigners {
   const keys = new Map<string, SignerKey>();
   const problems: string[] = [];
@@ -84,8 +90,8 @@ function readSignerKey(line: string): Result<SignerKey, string> {
 }
 
 /**
- * The list as lines that each have a key, for arguments and requests. The serial number ends the last one, where a program that
- * knows no serial numbers takes it for the key's comment.
+ * The list as lines that each have a key, for arguments and requests. The serial number ends the last one,
+ * where a program that knows no serial numbers takes it for the key's comment.
  */
 export function signerLines({ serial, keys }: SignerList): string[] {
   return keys.map(({ name, key }, index) => {
@@ -104,7 +110,10 @@ export function safeKeyOf({ keys }: SignerList): string | null {
 }
 
 // g[impl signers.own-key]
-/** Why no machine takes this list when `signer` signs it, to follow "a list of signers"; null when a machine may. */
+/**
+ * Why no machine takes this list when `signer` signs it, to follow "a list of signers"; null when a machine
+ * may.
+ */
 export function signedListProblem(list: AppSigners, signer: string): string | null {
   const [problem] = list.problems;
   if (problem !== undefined) return `whose ${problem}`;
@@ -113,7 +122,10 @@ export function signedListProblem(list: AppSigners, signer: string): string | nu
 }
 
 // g[impl signers.order] g[impl signers.safe]
-/** Why a machine with the list `present` does not take this one, to follow "a list of signers"; null when it does. */
+/**
+ * Why a machine with the list `present` does not take this one, to follow "a list of signers"; null when it
+ * does.
+ */
 export function replacementProblem(present: SignerList, list: AppSigners, signer: string): string | null {
   const problem = signedListProblem(list, signer);
   if (problem !== null) return problem;

@@ -1,11 +1,17 @@
-/** Tells a slow line from a silent peer: a node that waits for a payload goes on waiting while its bytes arrive. */
+/**
+ * Tells a slow line from a silent peer: a node that waits for a payload goes on waiting while its bytes
+ * arrive.
+ */
 import { highestLimits, lineBytesMax } from '../limits.ts';
 
 /** The least rate, 4 kbit/s. A peer that sends more slowly counts as silent. */
 export const arrivalBytesPerSecondMin = 500;
 /** A payload has begun to arrive with this many bytes. They fit into the packet that carries the greeting. */
 export const arrivalStartBytes = 500;
-/** A member asks another peer when a payload stalls this long: full queues and lost packets stop a slow line for seconds. */
+/**
+ * A member asks another peer when a payload stalls this long: full queues and lost packets stop a slow line
+ * for seconds.
+ */
 export const arrivalSilenceMsMax = 7_000;
 /** Interval at which the received bytes are counted. */
 export const arrivalLookMs = 1_000;
@@ -14,7 +20,10 @@ export const arrivalBytesMax = 2 * lineBytesMax;
 /** Longest wait for one peer, at the least rate. */
 export const arrivalMsMax = Math.ceil(arrivalBytesMax / arrivalBytesPerSecondMin) * 1_000;
 
-/** Time for the longest line of the highest capacity at the least rate. Used where the line's length is unknown. */
+/**
+ * Time for the longest line of the highest capacity at the least rate. Used where the line's length is
+ * unknown.
+ */
 export const longestArrivalMs = Math.ceil(highestLimits.lineBytesMax / arrivalBytesPerSecondMin) * 1_000;
 
 /** A link's count of received bytes, and the monotonic time of the count. */

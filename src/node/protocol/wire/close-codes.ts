@@ -34,7 +34,10 @@ export function parseRevokedReason(reason: string): number | null {
   return Number.isSafeInteger(seq) ? seq : null;
 }
 
-/** The reason that goes with `ok` when a member leaves its grove. The peer compares this text, so it never changes. */
+/**
+ * The reason that goes with `ok` when a member leaves its grove. The peer compares this text, so it never
+ * changes.
+ */
 export const leavingReason = 'this node leaves the grove';
 
 /** With the code `ok`: the link has reached its age or its bytes, and its dialler replaces it. */

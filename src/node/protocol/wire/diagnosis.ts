@@ -1,9 +1,10 @@
 /**
  * The messages by which the leader gets the output of an app's `diagnose` command from one member.
  *
- * The member may be behind hubs, which must not read the output, forge it, or have the command run. So four signed messages go
- * along a route that the leader names: `open` to the member, its `challenge` back, `run` with that challenge, and the sealed `answer`.
- * The challenge makes a replayed request useless without any clock or stored state, and shows quickly whether the member is there.
+ * The member may be behind hubs, which must not read the output, forge it, or have the command run. So four
+ * signed messages go along a route that the leader names: `open` to the member, its `challenge` back, `run`
+ * with that challenge, and the sealed `answer`. The challenge makes a replayed request useless without any
+ * clock or stored state, and shows quickly whether the member is there.
  */
 
 import { openSealed, type Recipient, type Sealing, sealFor } from '../crypto/hpke.ts';
@@ -31,10 +32,16 @@ const challengeCharactersMax = 64;
 /** An operator waits for the output, so a longer time-out of `diagnose` is cut to this one. */
 export const diagnoseTimeoutMsMax = 60_000;
 
-/** In the place of an app, this asks about the node. It has the form of an app's name, which the message requires. */
+/**
+ * In the place of an app, this asks about the node. It has the form of an app's name, which the message
+ * requires.
+ */
 export const nodeItself = 'grove-diagnosis-of-the-node-itself';
 
-/** In the place of an app, this asks only for the challenge, which proves that the member runs and follows this leader. */
+/**
+ * In the place of an app, this asks only for the challenge, which proves that the member runs and follows
+ * this leader.
+ */
 export const signOfLife = 'grove-sign-of-life-of-the-node';
 
 export const diagnosisSteps = ['open', 'challenge', 'run', 'answer'] as const;
@@ -50,7 +57,9 @@ export interface DiagnosisSubject {
 export interface DiagnosisMessage extends DiagnosisSubject {
   readonly type: 'diagnosis';
   readonly step: (typeof diagnosisSteps)[number];
-  /** Empty in `open`, the member's random text in `challenge` and `run`, and the sealed result in `answer`. */
+  /**
+   * Empty in `open`, the member's random text in `challenge` and `run`, and the sealed result in `answer`.
+   */
   readonly body: string;
   /** The public key of the signer: the first or last node of the route. */
   readonly key: string;
@@ -72,7 +81,10 @@ const refusals = ['no-app', 'no-command', 'running', 'too-often', 'unreadable'] 
 /** Why a member runs nothing. */
 export type DiagnosisRefusal = (typeof refusals)[number];
 export type DiagnosisResult = Result<Diagnosis, DiagnosisRefusal>;
-/** On the leader. `silent`: no challenge came. `lost`: no readable answer came after it. `busy`: this node has no room for the exchange, or stops. */
+/**
+ * On the leader. `silent`: no challenge came. `lost`: no readable answer came after it. `busy`: this node has
+ * no room for the exchange, or stops.
+ */
 export type DiagnosisOutcome = Result<Diagnosis, DiagnosisRefusal | 'silent' | 'lost' | 'busy'>;
 
 // g[impl message.diagnosis]
@@ -148,7 +160,9 @@ export function boundedDiagnosis({ output, is_cut, exit_code, failure }: Diagnos
 }
 
 // g[impl diagnose.sealed]
-/** The output follows a line of JSON as it is: escaped, its control characters would take six times the room. */
+/**
+ * The output follows a line of JSON as it is: escaped, its control characters would take six times the room.
+ */
 export function sealDiagnosis(
   result: DiagnosisResult,
   run: DiagnosisMessage,

@@ -1,6 +1,6 @@
 /**
- * Splits a stream of bytes into lines with bounded memory. A line may exceed the short limit only if its start names
- * a type with a higher one. The result does not depend on how the network split the bytes.
+ * Splits a stream of bytes into lines with bounded memory. A line may exceed the short limit only if its
+ * start names a type with a higher one. The result does not depend on how the network split the bytes.
  */
 import { lineBytesMax, shortLineBytesMax } from '../limits.ts';
 import { lineBytesMaxOf } from './messages.ts';
@@ -13,7 +13,10 @@ interface FramingRefusal {
 }
 
 interface PushedLines {
-  /** Complete lines without their newlines, in order. The bytes belong to the caller; one chunk's lines may share its memory. */
+  /**
+   * Complete lines without their newlines, in order. The bytes belong to the caller; one chunk's lines may
+   * share its memory.
+   */
   readonly lines: readonly Uint8Array[];
   /** The broken limit; null while all lines are valid. Lines before the invalid one are still returned. */
   readonly refusal: FramingRefusal | null;
@@ -30,13 +33,17 @@ export class LineSplitter {
   private refusal: FramingRefusal | null = null;
   private readonly capacity: () => number | undefined;
 
-  /** `capacity` returns the highest capacity that the sender may claim. It is called when a line exceeds the default size. */
+  /**
+   * `capacity` returns the highest capacity that the sender may claim. It is called when a line exceeds the
+   * default size.
+   */
   constructor(capacity: () => number | undefined = () => undefined) {
     this.capacity = capacity;
   }
 
   /**
-   * Bytes of the unfinished line. At the end of a stream, a value above zero means that the last line was cut off.
+   * Bytes of the unfinished line. At the end of a stream, a value above zero means that the last line was cut
+   * off.
    */
   get pendingBytes(): number {
     return this.length;

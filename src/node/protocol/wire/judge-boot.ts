@@ -4,7 +4,9 @@ import { bootHistoryMax } from '../limits.ts';
 interface BootVerdict {
   /** The fingerprint's boot numbers, oldest first, to hand in the next time. */
   readonly history: readonly string[];
-  /** An earlier boot number came back: a process does not return from the dead, so a second one holds the key. */
+  /**
+   * An earlier boot number came back: a process does not return from the dead, so a second one holds the key.
+   */
   readonly conflict: boolean;
 }
 

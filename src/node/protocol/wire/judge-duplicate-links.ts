@@ -1,5 +1,6 @@
 /**
- * Chooses the link that stays when a peer has several. Both nodes run this function and must choose the same link.
+ * Chooses the link that stays when a peer has several. Both nodes run this function and must choose the same
+ * link.
  */
 
 export interface PeerLink {
@@ -22,8 +23,8 @@ interface LinkChoice {
 
 // g[impl message.duplicate-links]
 /**
- * Links without both hellos are neither kept nor closed. `cloned`: two processes use the peer's key. Then the process that
- * was linked first stays, because otherwise the two would replace each other's link for ever.
+ * Links without both hellos are neither kept nor closed. `cloned`: two processes use the peer's key. Then the
+ * process that was linked first stays, because otherwise the two would replace each other's link for ever.
  */
 export function judgeDuplicateLinks(
   links: readonly PeerLink[],

@@ -28,8 +28,8 @@ export type HelloVerdict =
   | { readonly kind: 'ourselves' };
 
 /**
- * Judges any hello of a link. The result depends on the arguments only. `claimed` is the newest payload that the
- * peer claimed on this link before.
+ * Judges any hello of a link. The result depends on the arguments only. `claimed` is the newest payload that
+ * the peer claimed on this link before.
  */
 export function judgeHello(
   ours: OurMembership,

@@ -1,9 +1,9 @@
 /**
  * Carries the chunks of reports' attachments over one direction of a link, each only once.
  *
- * A `chunk` line goes before the first `reports` line that names it. Both ends keep the last chunks of the link in a table, as in HPACK.
- * The lines of a link arrive in order, and both ends change their tables by the same lines. So the sender knows which chunks the
- * receiver has, without requests or acknowledgements.
+ * A `chunk` line goes before the first `reports` line that names it. Both ends keep the last chunks of the
+ * link in a table, as in HPACK. The lines of a link arrive in order, and both ends change their tables by the
+ * same lines. So the sender knows which chunks the receiver has, without requests or acknowledgements.
  */
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { chunkCharactersMax, reportChunksMax } from '../limits.ts';
@@ -15,7 +15,10 @@ export interface ChunkMessage {
   readonly text: string;
 }
 
-/** The table is trimmed to this many chunks after each `reports` line. In between it also holds the next line's new chunks. */
+/**
+ * The table is trimmed to this many chunks after each `reports` line. In between it also holds the next
+ * line's new chunks.
+ */
 const keptMax = 2 * reportChunksMax;
 
 // g[impl message.chunk]

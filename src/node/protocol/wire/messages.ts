@@ -81,7 +81,10 @@ export type MessageResult = Read<LineMessage | PatchMessage | UnknownMessage>;
 
 type Read<Message> = Result<Message, MalformedLine>;
 
-/** The optional fields of a hello, in the order of its line. A flag of the second list is written only if it is true. */
+/**
+ * The optional fields of a hello, in the order of its line. A flag of the second list is written only if it
+ * is true.
+ */
 const helloOptions = ['push', 'patches', 'reports', 'line'] as const;
 const raisedHelloFlags = ['recovering', 'metered', 'large', 'files', 'packs'] as const;
 const helloFlags = ['patches', 'reports', ...raisedHelloFlags] as const;
@@ -148,7 +151,10 @@ export function parseMessage(line: Uint8Array, base: PayloadLimits = payloadLimi
   }
 }
 
-/** The verdict on what the reader of one type has returned. `fields` is what the refusal of a malformed message names. */
+/**
+ * The verdict on what the reader of one type has returned. `fields` is what the refusal of a malformed
+ * message names.
+ */
 function resultOf(
   type: LineMessage['type'],
   read: LineMessage | 'unknown' | null,
@@ -195,7 +201,10 @@ export function versionLineBytes(canonical: Uint8Array, hasKey: boolean, capacit
   return headOf('version', capacityBytes).length + canonical.length + signatureBytes + keyBytes + '}'.length;
 }
 
-/** A version line around canonical bytes that are already there: a payload is serialised once, however many peers get it. */
+/**
+ * A version line around canonical bytes that are already there: a payload is serialised once, however many
+ * peers get it.
+ */
 export function encodeVersionLine(
   canonical: Uint8Array,
   signature: string,

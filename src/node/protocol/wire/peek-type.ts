@@ -8,8 +8,9 @@ import { isCapacity } from '../limits.ts';
 const backslash = 0x5c;
 
 /**
- * The string under the top-level key `type`, or null when these bytes do not hold all of it in plain ASCII. Other keys may come
- * first, and their values may have a `type` of their own. So the scan skips strings, and counts brackets to know the top level.
+ * The string under the top-level key `type`, or null when these bytes do not hold all of it in plain ASCII.
+ * Other keys may come first, and their values may have a `type` of their own. So the scan skips strings, and
+ * counts brackets to know the top level.
  */
 export function peekType(beginning: Uint8Array): string | null {
   let depth = 0;
@@ -54,7 +55,10 @@ const capacityHeadBytesMax = 48;
 const decoder = new TextDecoder();
 
 // g[impl capacity.lines]
-/** Reads the `capacity` field that follows `type` in a payload's line. Undefined if the field is absent or invalid. */
+/**
+ * Reads the `capacity` field that follows `type` in a payload's line. Undefined if the field is absent or
+ * invalid.
+ */
 export function peekCapacity(beginning: Uint8Array): number | undefined {
   const bytes = Number(capacityHead.exec(decoder.decode(beginning.subarray(0, capacityHeadBytesMax)))?.[1]);
   return isCapacity(bytes) ? bytes : undefined;

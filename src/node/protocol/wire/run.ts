@@ -1,6 +1,7 @@
 /**
- * The messages of `seedling-ctl run`. Each is one question of the leader to a member, or its answer, along a route that the leader names.
- * A question with its answer is a turn. The command line and the member's root helper talk through turns, and nodes only carry them.
+ * The messages of `seedling-ctl run`. Each is one question of the leader to a member, or its answer, along a
+ * route that the leader names. A question with its answer is a turn. The command line and the member's root
+ * helper talk through turns, and nodes only carry them.
  */
 import { fingerprintOfKey, isPublicKey } from '../crypto/keys.ts';
 import {
@@ -22,7 +23,8 @@ export const runAnswerMsMax = 60_000;
 export const runBodyCharactersMax = 88_064;
 export const runLineBytesMax = runBodyCharactersMax + 2_048;
 /**
- * The turns between `order` and `stop` carry input and output. `route` goes first, and tries whether the member answers.
+ * The turns between `order` and `stop` carry input and output. `route` goes first, and tries whether the
+ * member answers.
  */
 export const runTurns = { route: 0, challenge: 1, order: 2, stop: 0xff_ff_ff_ff } as const;
 

@@ -1,6 +1,7 @@
 /**
- * The messages beside gossip. A wire sends each message type directly to its own actor, as the event `TYPE.heard`.
- * A row gives a message its parser, its bound, and the name of its actor. A node without that actor drops the message.
+ * The messages beside gossip. A wire sends each message type directly to its own actor, as the event
+ * `TYPE.heard`. A row gives a message its parser, its bound, and the name of its actor. A node without that
+ * actor drops the message.
  */
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { readEnrolment } from '../joining/passed-enrolment.ts';

@@ -39,7 +39,8 @@ export function recoveryStateOf(store: NodeStore, hasToken = false): RecoverySta
     machineId: store.recording.machineId(),
     healing,
   };
-  // Frequently changing fields come last: a change of length shifts all later bytes, whose blocks must then be rewritten.
+  // Frequently changing fields come last: a change of length shifts all later bytes, whose blocks must then
+  // be rewritten.
   return { ...(store.extension?.recoveryState(store, own) ?? own), ...(place ?? { is: 'enrolling' }) };
 }
 
@@ -53,7 +54,8 @@ function rejoinRouteOf(
   const { founder, recoveryKey } = pinsOf(leader, payload);
   const [beginner = leader] = beginnersOf(leader, payload);
   const leaders = [leader, ...(payload.standby ?? []).map(({ leader_fp }) => leader_fp)];
-  // A healed address book has no labels before the next payload. A revoked node keeps those of its last fellow members.
+  // A healed address book has no labels before the next payload. A revoked node keeps those of its last
+  // fellow members.
   const listed = memberFingerprints(payload);
   const members = peers.filter(({ fingerprint, label }) => label !== null || isListed(listed, fingerprint));
   const met = members.flatMap(({ fingerprint, lastConnectedAt }) => (lastConnectedAt ? [fingerprint] : []));

@@ -7,7 +7,10 @@ import { databaseFiles, databaseName } from '../database-files.ts';
 const damagedDirectory = 'damaged';
 const healedName = `${databaseName}.healed`;
 
-/** Directories for damaged databases. When all are full the last is overwritten, because the oldest copy is the most complete. */
+/**
+ * Directories for damaged databases. When all are full the last is overwritten, because the oldest copy is
+ * the most complete.
+ */
 const places = [damagedDirectory, join(damagedDirectory, '2'), join(damagedDirectory, '3')] as const;
 
 /** Paths of the databases that were set aside, oldest first. */
@@ -28,8 +31,9 @@ export function deleteUnusedDatabase(directory: string): void {
 
 // g[impl healing.set-aside]
 /**
- * Writes `image` to a new file, and asks `isNeeded` with that file's name. If so, moves the damaged database aside and installs the new one.
- * A crash at any point leaves the old database or none, and the next start decides again. Throws the errors of the file system.
+ * Writes `image` to a new file, and asks `isNeeded` with that file's name. If so, moves the damaged database
+ * aside and installs the new one. A crash at any point leaves the old database or none, and the next start
+ * decides again. Throws the errors of the file system.
  */
 export function replaceDatabase(
   directory: string,

@@ -1,4 +1,7 @@
-/** The room inside a database and its log. The table `reserve` holds only zeros, and is no part of the schema: only members make it. */
+/**
+ * The room inside a database and its log. The table `reserve` holds only zeros, and is no part of the schema:
+ * only members make it.
+ */
 import { statSync } from 'node:fs';
 import type { SqlConnection } from '../database.ts';
 import type { GroveTables } from '../grove-tables.ts';
@@ -7,7 +10,9 @@ import { schemaVersion } from '../migrate.ts';
 export interface DatabaseSpace {
   /** Copies the log into the database file. The next write overwrites the log from its start. */
   checkpoint(): void;
-  /** The log has pages for which the database file has no blocks yet. Throws the errors of the file system. */
+  /**
+   * The log has pages for which the database file has no blocks yet. Throws the errors of the file system.
+   */
   hasOutgrownFile(): boolean;
   /** Writes one page without changing it. Throws when the log has no room. */
   probeWrite(): void;
@@ -18,7 +23,9 @@ export interface DatabaseSpace {
   /** Holds `heldBytes` more, and leaves about `freeBytes` free. */
   grow(sizes: { readonly heldBytes: number; readonly freeBytes: number }): void;
   release(): void;
-  /** Deletes the oldest versions but the daily ones, until so many bytes are free. `at`: now, RFC 3339 UTC. */
+  /**
+   * Deletes the oldest versions but the daily ones, until so many bytes are free. `at`: now, RFC 3339 UTC.
+   */
   shortenHistory(bytes: number, at: string): void;
   /** Rewrites the database without the remains of deleted rows. */
   vacuum(): void;

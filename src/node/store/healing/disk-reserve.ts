@@ -1,12 +1,14 @@
 /**
- * Room that a member holds back, so that it can store and run the app that cleans its disk up. It has two parts.
+ * Room that a member holds back, so that it can store and run the app that cleans its disk up. It has two
+ * parts.
  *
- * The database and its log own more blocks than they use. The node could not take freed blocks: ext4 gives its last 5 % only to root.
- * The database holds its pages in a table until the disk is full, so ordinary versions do not use them up. The log can be written again and
- * again as long as its pages fit the database file, so that file is not left shorter than the database for long.
+ * The database and its log own more blocks than they use. The node could not take freed blocks: ext4 gives
+ * its last 5 % only to root. The database holds its pages in a table until the disk is full, so ordinary
+ * versions do not use them up. The log can be written again and again as long as its pages fit the database
+ * file, so that file is not left shorter than the database for long.
  *
- * The file `reserve` is freed for the files of apps, which the helper writes as root. It is given up by halves, because the program that
- * filled the disk may take each freed byte within seconds.
+ * The file `reserve` is freed for the files of apps, which the helper writes as root. It is given up by
+ * halves, because the program that filled the disk may take each freed byte within seconds.
  */
 import { randomBytes } from 'node:crypto';
 import { constants, lstatSync, statfsSync, truncateSync } from 'node:fs';
@@ -39,7 +41,9 @@ export class DiskReserve {
   capacityBytes: number | undefined;
   readonly #directory: string;
   readonly #path: string;
-  /** While the disk has more unused bytes than this, half of the space freed last is still available to root. */
+  /**
+   * While the disk has more unused bytes than this, half of the space freed last is still available to root.
+   */
   #takenAtBytes = Number.POSITIVE_INFINITY;
 
   constructor(directory: string) {
@@ -57,7 +61,9 @@ export class DiskReserve {
     return this.#disk().freeBytes >= roomBytesMin;
   }
 
-  /** The disk has no inode for another file. One without a fixed number of inodes, such as Btrfs, says 0 of 0. */
+  /**
+   * The disk has no inode for another file. One without a fixed number of inodes, such as Btrfs, says 0 of 0.
+   */
   lacksInodes(): boolean {
     const { files, ffree } = statfsSync(this.#directory);
     return files > 0 && ffree < inodesMin;
@@ -68,8 +74,8 @@ export class DiskReserve {
   }
 
   /**
-   * Frees half of the reserve file, or all of a small rest. Returns false if the file is empty, or if only root could use the freed
-   * blocks. Throws the errors of the file system.
+   * Frees half of the reserve file, or all of a small rest. Returns false if the file is empty, or if only
+   * root could use the freed blocks. Throws the errors of the file system.
    */
   giveUp(): boolean {
     const held = this.#heldBytes() ?? 0;
@@ -93,7 +99,10 @@ export class DiskReserve {
   }
 
   // g[impl healing.preallocated]
-  /** Grows the open database and its log, each within a quarter of the free room. Throws the errors of the file system too. */
+  /**
+   * Grows the open database and its log, each within a quarter of the free room. Throws the errors of the
+   * file system too.
+   */
   preallocate(database: DatabaseSpace, trigger: 'look' | 'write'): void {
     const { freeBytes } = this.#disk();
     const wanted = reservedBytesOf(this.capacityBytes);
@@ -111,8 +120,9 @@ export class DiskReserve {
   }
 
   /**
-   * Frees database pages for a version, which is stored twice, if the disk lacks the space. When the reserved pages are used up,
-   * old versions are deleted: otherwise they would block the version that brings the cleanup app.
+   * Frees database pages for a version, which is stored twice, if the disk lacks the space. When the reserved
+   * pages are used up, old versions are deleted: otherwise they would block the version that brings the
+   * cleanup app.
    */
   makeRoomFor(database: DatabaseSpace, { canonical, receivedAt }: PayloadCommit): void {
     const bytes = 2 * canonical.length + smallFilesBytes;
@@ -131,7 +141,10 @@ export class DiskReserve {
     );
   }
 
-  /** Grows the file on another thread, as far as the same room stays free beside it. Rejects with the errors of the file system. */
+  /**
+   * Grows the file on another thread, as far as the same room stays free beside it. Rejects with the errors
+   * of the file system.
+   */
   async fill(): Promise<void> {
     const held = this.#heldBytes() ?? 0;
     const { freeBytes, wholeBytes } = this.#disk();
@@ -156,7 +169,10 @@ export class DiskReserve {
     return stats?.isFile() ? stats.size : null;
   }
 
-  /** `unusedBytes` includes root's part. `wholeBytes`: the size of the whole file, which takes at most a third of a small disk. */
+  /**
+   * `unusedBytes` includes root's part. `wholeBytes`: the size of the whole file, which takes at most a third
+   * of a small disk.
+   */
   #disk(): { readonly freeBytes: number; readonly unusedBytes: number; readonly wholeBytes: number } {
     const { bavail, bfree, blocks, frsize: blockBytes } = statfsSync(this.#directory);
     // A file system without a size, such as ramfs, says 0 of 0.
@@ -182,7 +198,9 @@ export function withRewoundLog<Result>(database: DatabaseSpace, step: () => Resu
   }
 }
 
-/** The blocks that ext4 reports as free but withholds even from root: 2 % of the device, and at most 4,096. */
+/**
+ * The blocks that ext4 reports as free but withholds even from root: 2 % of the device, and at most 4,096.
+ */
 function withheldBlocks(blocks: number): number {
   // The device is larger than `blocks`, which leaves out the journal and the inodes.
   return Math.min(4_096, Math.ceil(blocks * 0.025));

@@ -1,12 +1,14 @@
 /**
  * Makes a sound database from a member's recovery file and the rest of its damaged one.
  *
- * The two may disagree. The recovery file is written a moment after the database, so a database that has all its writes is the newer one.
- * But a database may also have fallen back, as after the loss of its write-ahead log, and its rows are then sound and outdated. The
- * recovery file's serial number, which the database has too, tells the cases apart.
+ * The two may disagree. The recovery file is written a moment after the database, so a database that has all
+ * its writes is the newer one. But a database may also have fallen back, as after the loss of its write-ahead
+ * log, and its rows are then sound and outdated. The recovery file's serial number, which the database has
+ * too, tells the cases apart.
  *
- * What must always hold: the new database brings back nothing that the recovery file knows to be over (a membership, an operator's key, an
- * app's earlier value), and names everything that it lacks and that the grove cannot send again.
+ * What must always hold: the new database brings back nothing that the recovery file knows to be over (a
+ * membership, an operator's key, an app's earlier value), and names everything that it lacks and that the
+ * grove cannot send again.
  */
 
 import { hashOf } from '../../../support/files/index.ts';
@@ -38,7 +40,10 @@ export interface Incident {
 }
 
 // g[impl healing.one-way]
-/** Returns the content of the new database; null when the damaged one shows that the node has become the leader. Writes no file. */
+/**
+ * Returns the content of the new database; null when the damaged one shows that the node has become the
+ * leader. Writes no file.
+ */
 export function heal({
   damaged,
   recoveryState,
@@ -57,8 +62,8 @@ export function heal({
   const store = open(keepsGrove ? saved.image : withoutGrove(saved.image, kept));
   using opened = new DisposableStack();
   opened.defer(() => store.close());
-  // Accept an earlier version of the term, because a restored leader may have no later one, and the member could not report to
-  // it. The member's apps wait.
+  // Accept an earlier version of the term, because a restored leader may have no later one, and the member
+  // could not report to it. The member's apps wait.
   if (recoveryState.is === 'member')
     awaitVersion(store, recoveryState.way, recoveryState.way.isRevoked ? recoveryState.way.confirmed.seq : 1);
   else if (recoveryState.is === 'left') store.recording.keepFloor(recoveryState.floor);
@@ -76,7 +81,10 @@ export function hasOpenLoss(healing: Healing | null | undefined): boolean {
   return healing != null && healing.lost.length > 0 && healing.isDismissed !== true;
 }
 
-/** Yields a step for each database in `damaged/` that holds something lost. A copy is read when the iteration reaches it, and only while a loss is open. */
+/**
+ * Yields a step for each database in `damaged/` that holds something lost. A copy is read when the iteration
+ * reaches it, and only while a loss is open.
+ */
 export function* recoveries(store: NodeStore, directory: string): Generator<(at: string) => void> {
   const { extension } = store;
   if (!hasOpenLoss(store.note(healingNote))) return;
@@ -130,9 +138,10 @@ function isKept(
 
 // g[impl healing.lost-writes]
 /**
- * Puts what a recovery file knows into a database that lacks it: the version to wait for, the operator keys, and the extension's part.
- * A member does that to the rows that it has saved, and a leader to a sound database that has lost its last writes.
- * Can be repeated after a crash, because the database keeps its low serial number until the next recovery file.
+ * Puts what a recovery file knows into a database that lacks it: the version to wait for, the operator keys,
+ * and the extension's part. A member does that to the rows that it has saved, and a leader to a sound
+ * database that has lost its last writes. Can be repeated after a crash, because the database keeps its low
+ * serial number until the next recovery file.
  */
 export function restoreLeader(store: NodeStore, recoveryState: LeaderState, at: string): void {
   // With this floor the leader signs no number a second time.
@@ -154,7 +163,9 @@ function awaitVersion(store: NodeStore, rejoinRoute: RejoinRoute, seqMax: number
   holdApps(store, rejoinRoute);
 }
 
-/** Keeps the apps waiting for the recorded version, and notes the addresses of the members that may have it. */
+/**
+ * Keeps the apps waiting for the recorded version, and notes the addresses of the members that may have it.
+ */
 export function holdApps(store: NodeStore, rejoinRoute: RejoinRoute): void {
   store.keepNotes(rejoinRouteNote.of(rejoinRoute));
   const book = new Map(store.peers().map((row) => [row.fingerprint, row]));

@@ -1,9 +1,11 @@
 /**
- * The store of a running node: a database that keeps its recovery file, watches its disk, and can be exchanged for a healed one.
+ * The store of a running node: a database that keeps its recovery file, watches its disk, and can be
+ * exchanged for a healed one.
  *
- * Many parts of a node hold the store, or one of its tables, for as long as they run. So they get functions that pass each call on to
- * the database that is open now. That is also the one place that sees every failure: a failed read is repeated, a full disk is
- * answered with the reserve, and damage is reported to the supervisor, which decides when the database is opened again.
+ * Many parts of a node hold the store, or one of its tables, for as long as they run. So they get functions
+ * that pass each call on to the database that is open now. That is also the one place that sees every
+ * failure: a failed read is repeated, a full disk is answered with the reserve, and damage is reported to the
+ * supervisor, which decides when the database is opened again.
  */
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -65,7 +67,10 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   readonly #keeper: RecoveryFileKeeper;
   readonly #watchers = new Set<(news: StoreNews) => void>();
   #opened: Opened;
-  /** The last reopening has failed, so no database is open. Every call throws this error until a reopening succeeds. */
+  /**
+   * The last reopening has failed, so no database is open. Every call throws this error until a reopening
+   * succeeds.
+   */
   #reopenError: StoreError | null = null;
   #damage: string | null = null;
   /** The damage is inside a row, where a check of the pages does not find it. */
@@ -229,7 +234,10 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     return sinceMs !== null && this.#options.clock.monotonicMs() - sinceMs >= unreadableMsMax;
   }
 
-  /** An object like the one that `current` gives, whose functions call those of the object that it gives at that time. */
+  /**
+   * An object like the one that `current` gives, whose functions call those of the object that it gives at
+   * that time.
+   */
   #passingOn<Part extends object>(current: () => object): Part {
     const member = (name: string) => Reflect.get(current(), name);
     const entries = Object.entries(current()).map(([name, value]) => {
@@ -400,7 +408,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     this.#isUnchecked = false;
     this.#failingSinceMs = this.#damage === null ? null : (this.#failingSinceMs ?? nowMs);
     this.#checkedMs = nowMs;
-    // A leader keeps running with damage, which may be a transient read error. The pause between checks doubles.
+    // A leader keeps running with damage, which may be a transient read error. The pause between checks
+    // doubles.
     const failingMs = this.#failingSinceMs === null ? checkEveryMs : nowMs - this.#failingSinceMs;
     this.#checkDueMs = nowMs + Math.min(checkEveryMs, failingMs + troubleLookEveryMs);
     if (this.#damage === null) {
@@ -426,7 +435,10 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
       .catch((error) => this.#complain(error));
   }
 
-  /** Undefined when the disk fails. The node goes on, because its next write reports the failure to the leader. */
+  /**
+   * Undefined when the disk fails. The node goes on, because its next write reports the failure to the
+   * leader.
+   */
   #guarded<Result>(step: () => Result): Result | undefined {
     try {
       return wrapErrors(this.#options.directory, step);

@@ -1,9 +1,10 @@
 /**
  * SQLite's write-ahead log as a file. SQLite takes no locks on it, so this process may open and close it.
  *
- * SQLite deletes the log when it closes, and a full disk would not give those blocks back. So a member's log has a second name,
- * `reserve.wal`, under which the blocks outlive a stop. SQLite ignores whatever follows the last valid frame, and a whole log without a
- * valid header. All functions throw the errors of the file system.
+ * SQLite deletes the log when it closes, and a full disk would not give those blocks back. So a member's log
+ * has a second name, `reserve.wal`, under which the blocks outlive a stop. SQLite ignores whatever follows
+ * the last valid frame, and a whole log without a valid header. All functions throw the errors of the file
+ * system.
  */
 import { constants, linkSync, lstatSync, rmSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -25,7 +26,10 @@ export function logBytes(directory: string): number | null {
 }
 
 // g[impl healing.preallocated]
-/** Gives the log of the open database its second name, and at least this size. Synchronous, so that no transaction appends meanwhile. */
+/**
+ * Gives the log of the open database its second name, and at least this size. Synchronous, so that no
+ * transaction appends meanwhile.
+ */
 export function preallocateLog(directory: string, bytes: number): void {
   const [path, spare] = [join(directory, logName), join(directory, spareLogName)];
   const log = entryAt(path);
@@ -36,7 +40,10 @@ export function preallocateLog(directory: string, bytes: number): void {
   linkSync(path, spare);
 }
 
-/** Reuses the spare log's blocks as the write-ahead log, if that is missing. Call it before the database is opened. */
+/**
+ * Reuses the spare log's blocks as the write-ahead log, if that is missing. Call it before the database is
+ * opened.
+ */
 export function reuseLog(directory: string, isDiskFull: boolean): void {
   const [path, spare] = [join(directory, logName), join(directory, spareLogName)];
   const found = entryAt(spare);

@@ -1,9 +1,11 @@
 /**
- * Opens the database of a data directory for a node that has to run: as it is, healed, or as a copy in memory.
+ * Opens the database of a data directory for a node that has to run: as it is, healed, or as a copy in
+ * memory.
  *
- * What must always hold: a database is set aside only when the disk delivers its bytes and they are wrong, or when the disk has refused
- * the database for long, and refuses it again after delivering a new file. Whatever else keeps a member from its database leads to a copy in
- * memory, which changes no file and claims no healing.
+ * What must always hold: a database is set aside only when the disk delivers its bytes and they are wrong, or
+ * when the disk has refused the database for long, and refuses it again after delivering a new file. Whatever
+ * else keeps a member from its database leads to a copy in memory, which changes no file and claims no
+ * healing.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -185,8 +187,9 @@ function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
 
 // g[impl healing.read-errors]
 /**
- * A database has a bad block only if the disk delivers the new file and then still refuses the old one. The order matters, because a
- * disk may recover between any two reads. Throws if the new file is unreadable too, because the whole disk is then at fault.
+ * A database has a bad block only if the disk delivers the new file and then still refuses the old one. The
+ * order matters, because a disk may recover between any two reads. Throws if the new file is unreadable too,
+ * because the whole disk is then at fault.
  */
 function hasBadBlock(directory: string, newName: string): boolean {
   const unread = readError(directory, [newName]);
@@ -270,7 +273,10 @@ function healed(opening: MemberOpening, damage: string): Uint8Array {
 }
 
 // g[impl healing.unwritable]
-/** The copy takes the versions of the leader, so that the member stays a hub and is heard. It refuses what an operator is promised to last. */
+/**
+ * The copy takes the versions of the leader, so that the member stays a hub and is heard. It refuses what an
+ * operator is promised to last.
+ */
 function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
   const { directory, verify, extension } = opening;
   const reading = { extension, isUsed: true, checksPages: true, ...(verify && { verify }) };

@@ -17,7 +17,10 @@ export interface Recording {
   machineId(): string | null;
   /** Rises with every written row. */
   changes(): number;
-  /** Stores and returns the serial number of the next recovery file, which is above `recorded`. The caller flushes the log. */
+  /**
+   * Stores and returns the serial number of the next recovery file, which is above `recorded`. The caller
+   * flushes the log.
+   */
   raiseSerial(recorded: number): number;
 }
 
@@ -38,7 +41,8 @@ export function recordingOf(
       const stored = notes.note(recordSerialNote);
       const recordSerial = Math.max(recorded, stored ?? 0) + 1;
       connection.writeUnflushed(() => notes.put(recordSerialNote.of(recordSerial)));
-      // A database without a number counts as one from a release without recovery files, so the first number must outlive the log.
+      // A database without a number counts as one from a release without recovery files, so the first number
+      // must outlive the log.
       if (stored === undefined) connection.pragma('wal_checkpoint(PASSIVE)');
       return recordSerial;
     },

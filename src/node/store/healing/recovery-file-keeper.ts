@@ -1,14 +1,16 @@
 /**
  * Decides when the recovery file is written.
  *
- * A recovery file that lags lets a damaged member fall back to an older version, and each write wears an SD card. Falling back does harm
- * only when an app has used the newer version, so an app asks for the recovery file before it runs. Otherwise the first change after a calm
- * time is written at once, and a burst of changes when it has ended. A budget bounds the writes of a grove that never calms down.
- * Only decisions (a join, a removal, a definition, a hold, a key, the verdict on a change) do not wait for the budget. Making the recovery file reads the payload and every
- * app, so it is made only when a write is due or a decision may have been stored.
+ * A recovery file that lags lets a damaged member fall back to an older version, and each write wears an SD
+ * card. Falling back does harm only when an app has used the newer version, so an app asks for the recovery
+ * file before it runs. Otherwise the first change after a calm time is written at once, and a burst of
+ * changes when it has ended. A budget bounds the writes of a grove that never calms down. Only decisions (a
+ * join, a removal, a definition, a hold, a key, the verdict on a change) do not wait for the budget. Making
+ * the recovery file reads the payload and every app, so it is made only when a write is due or a decision may
+ * have been stored.
  *
- * What must always hold: the recovery file is never ahead of the database on the disk, never behind the files of an app, and no write to the
- * disk happens in the turn of the event loop that carries a payload.
+ * What must always hold: the recovery file is never ahead of the database on the disk, never behind the files
+ * of an app, and no write to the disk happens in the turn of the event loop that carries a payload.
  */
 
 import type { Clock } from '../../ports/clock.ts';
@@ -132,7 +134,10 @@ export class RecoveryFileKeeper {
     else this.touch();
   }
 
-  /** Whether a version gives the node another role or term than its recovery file has, removes it, or takes it back. */
+  /**
+   * Whether a version gives the node another role or term than its recovery file has, removes it, or takes it
+   * back.
+   */
   changesPlace({ role, revokesUs, version }: PayloadCommit): boolean {
     const node = this.newest?.node;
     if (node === undefined || !('way' in node)) return true;
@@ -153,7 +158,10 @@ export class RecoveryFileKeeper {
   }
 
   // g[impl healing.replaced]
-  /** Call it after a sound database was closed. On a full disk SQLite keeps its log, whose writes may still be lost. */
+  /**
+   * Call it after a sound database was closed. On a full disk SQLite keeps its log, whose writes may still be
+   * lost.
+   */
   markClosed(): Promise<void> {
     const { directory } = this.#parts;
     return this.#inTurn(async () => {
@@ -249,7 +257,10 @@ export class RecoveryFileKeeper {
   }
 }
 
-/** The parts of a recovery file that come from a decision, and without which a healed node would act against it or stay away. */
+/**
+ * The parts of a recovery file that come from a decision, and without which a healed node would act against
+ * it or stay away.
+ */
 function decisionsIn(content: Content | null, extension: StoreExtension | undefined): string {
   const node = content?.node;
   if (!hasLocalState(node)) return node?.is ?? '';

@@ -1,9 +1,11 @@
 /**
- * The two copies of a node's recovery file on the disk: a line with the SHA-256 of the rest, and a line of JSON.
+ * The two copies of a node's recovery file on the disk: a line with the SHA-256 of the rest, and a line of
+ * JSON.
  *
- * Each copy is overwritten in its place and flushed before the next is touched, so a power cut spoils at most one. Without a
- * rename and within its last block, a write needs no room and touches no directory. Only the blocks that differ are written, so the
- * parts that are long and seldom change come first: long values, each once and by its hash, and the definitions of apps.
+ * Each copy is overwritten in its place and flushed before the next is touched, so a power cut spoils at most
+ * one. Without a rename and within its last block, a write needs no room and touches no directory. Only the
+ * blocks that differ are written, so the parts that are long and seldom change come first: long values, each
+ * once and by its hash, and the definitions of apps.
  */
 
 import {
@@ -38,7 +40,10 @@ export interface HostState {
 export interface RecoveryFile {
   /** Rises with each write. The database has it first, so a database with a lower one has lost writes. */
   readonly serial: number;
-  /** The node has stopped in order, and its log is in the database file. No write can be lost then, so an older database is an operator's. */
+  /**
+   * The node has stopped in order, and its log is in the database file. No write can be lost then, so an
+   * older database is an operator's.
+   */
   readonly isClosed?: true;
   readonly machine: HostState;
   readonly node: RecoveryState;
@@ -50,7 +55,9 @@ export const blockBytes = 4_096;
 const fileBytesMax = 64 * 1_048_576;
 
 // g[impl healing.two-copies]
-/** Of each file, in the order of `recoveryFileNames`. Null for a copy that is missing, unreadable or damaged. */
+/**
+ * Of each file, in the order of `recoveryFileNames`. Null for a copy that is missing, unreadable or damaged.
+ */
 export function readRecoveryCopies(directory: string): readonly (RecoveryFile | null)[] {
   return recoveryFileNames.map((name) => {
     const json = jsonIn(readCopy(join(directory, name)));
@@ -65,8 +72,8 @@ export function readRecoveryFile(directory: string): RecoveryFile | null {
 }
 
 /**
- * Waits for the disk on another thread. After a failed write, pass `all`: the system's cache may then have blocks that the disk lacks.
- * Rejects with the errors of the file system.
+ * Waits for the disk on another thread. After a failed write, pass `all`: the system's cache may then have
+ * blocks that the disk lacks. Rejects with the errors of the file system.
  */
 export async function writeRecoveryFile(
   directory: string,

@@ -1,6 +1,7 @@
 /**
- * The state in the recovery file of a node: what it cannot fetch from its grove when its database is lost. It is made from the database alone, and holds
- * no time of day and no counter, so two states differ only if something has changed that is worth a write.
+ * The state in the recovery file of a node: what it cannot fetch from its grove when its database is lost. It
+ * is made from the database alone, and holds no time of day and no counter, so two states differ only if
+ * something has changed that is worth a write.
  */
 
 import type { GroveFloor } from '../../ports/store.ts';
@@ -8,7 +9,10 @@ import type { Healing, RejoinRoute } from '../../ports/store-care.ts';
 import type { OperatorKey } from '../operator-keys.ts';
 
 export type RecoveryState =
-  /** `new`: a node without a grove or token, with no state to restore. A stored recovery file may be a bare `leader`. */
+  /**
+   * `new`: a node without a grove or token, with no state to restore. A stored recovery file may be a bare
+   * `leader`.
+   */
   { readonly is: 'leader' | 'new' } | LeaderState | HealableState;
 
 /** A leader does not heal. Its recovery file serves when a sound database has lost its last writes. */

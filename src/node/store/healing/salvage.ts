@@ -1,6 +1,6 @@
 /**
- * Copies the rows that can still be read from a damaged database into a new one in memory. It goes by the whole schema of `migrations`,
- * so that a store without an extension saves the extension's rows too.
+ * Copies the rows that can still be read from a damaged database into a new one in memory. It goes by the
+ * whole schema of `migrations`, so that a store without an extension saves the extension's rows too.
  */
 
 import { SqlConnection, type SqlValue } from '../database.ts';
@@ -44,7 +44,10 @@ const ownTables = [
   'grove_mapping_progress',
 ];
 
-/** The database without its membership and everything that came with payloads. `kept` names further tables that stay. */
+/**
+ * The database without its membership and everything that came with payloads. `kept` names further tables
+ * that stay.
+ */
 export function withoutGrove(image: Uint8Array, kept: readonly string[]): Uint8Array {
   using connection = new SqlConnection({ path: ':memory:', image });
   for (const table of tablesOf(connection))
@@ -111,7 +114,10 @@ function deleteOrphans(fresh: SqlConnection): void {
       fresh.execute(`DELETE FROM ${table} WHERE (${own}) NOT IN (SELECT ${keys} FROM ${parent})`);
 }
 
-/** Null when damage makes the step fail. Damage also shows as a missing table, a broken constraint, or a text that is no JSON. */
+/**
+ * Null when damage makes the step fail. Damage also shows as a missing table, a broken constraint, or a text
+ * that is no JSON.
+ */
 function readable<Result>(read: () => Result): Result | null {
   return unlessFailing(read, (error) => error instanceof SyntaxError || isSqliteError(error));
 }

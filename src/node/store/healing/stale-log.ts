@@ -1,12 +1,16 @@
 /**
- * Tells a write-ahead log that belongs to its database from one that an earlier copy of the directory has left.
+ * Tells a write-ahead log that belongs to its database from one that an earlier copy of the directory has
+ * left.
  *
- * SQLite checks a log only against itself: its salts and checksums say nothing about the database file. So it lays the pages of an old log
- * over a newer file, and writes them into that file when a connection closes. Here the database is read twice without a write: as the file
- * alone, and with the log. A checkpoint flushes the log before it touches the file, so no counter of a sound file is ahead of its own log.
- * And after an orderly stop, which the recovery file notes, the next start raises the recovery file's serial before it answers anybody.
+ * SQLite checks a log only against itself: its salts and checksums say nothing about the database file. So it
+ * lays the pages of an old log over a newer file, and writes them into that file when a connection closes.
+ * Here the database is read twice without a write: as the file alone, and with the log. A checkpoint flushes
+ * the log before it touches the file, so no counter of a sound file is ahead of its own log. And after an
+ * orderly stop, which the recovery file notes, the next start raises the recovery file's serial before it
+ * answers anybody.
  *
- * What must always hold: the log of a killed process or a power cut is `own`, also when a checkpoint has left the file half written.
+ * What must always hold: the log of a killed process or a power cut is `own`, also when a checkpoint has left
+ * the file half written.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -23,7 +27,10 @@ import { hasLogHeader } from './log-file.ts';
 import { type RecoveryFile, readRecoveryFile } from './recovery-file.ts';
 import { isHealable } from './recovery-state.ts';
 
-/** `stale`: the file alone is sound, and as new as the recovery file. `doubtful`: the two do not fit, and either may have writes that the other lacks. */
+/**
+ * `stale`: the file alone is sound, and as new as the recovery file. `doubtful`: the two do not fit, and
+ * either may have writes that the other lacks.
+ */
 type LogVerdict = 'own' | 'stale' | 'doubtful';
 
 const counterNames = ['serial', 'schema', 'event', 'audit'] as const;
@@ -34,7 +41,10 @@ const keptLogPrefix = `${logName}.stale-`;
 const asidePrefix = 'log-check-';
 
 // g[impl healing.stale-log]
-/** Before a node opens its database: sets a stale log aside. In doubt it throws `corrupt`, unless the node heals what the log may spoil. */
+/**
+ * Before a node opens its database: sets a stale log aside. In doubt it throws `corrupt`, unless the node
+ * heals what the log may spoil.
+ */
 export function settleLog(directory: string, recoveryFile: RecoveryFile | null, warn?: StoreLog): void {
   const path = join(directory, logName);
   // A process that was killed while it judged the log has left its directory.
@@ -54,7 +64,10 @@ export function settleLog(directory: string, recoveryFile: RecoveryFile | null, 
   warn?.('a stale write-ahead log was set aside, and the database is used without it', { path: kept });
 }
 
-/** Changes neither file. Only for a process that does not have the database open. Throws `StoreError` when the disk does not deliver the files. */
+/**
+ * Changes neither file. Only for a process that does not have the database open. Throws `StoreError` when the
+ * disk does not deliver the files.
+ */
 export function judgeLog(directory: string, recoveryFile: RecoveryFile | null): LogVerdict {
   const path = join(directory, databaseName);
   // SQLite would delete the log of an empty file.
@@ -69,7 +82,8 @@ export function judgeLog(directory: string, recoveryFile: RecoveryFile | null): 
 
 function compare(directory: string, recoveryFile: RecoveryFile | null): LogVerdict {
   const { serial = Number.NaN, isClosed = false } = recoveryFile ?? {};
-  // The file comes first. A node in a container runs under a pid that is unknown here, and its checkpoint must not put the file ahead.
+  // The file comes first. A node in a container runs under a pid that is unknown here, and its checkpoint
+  // must not put the file ahead.
   const alone = unlessUnreadable(() => readFileAlone(directory));
   const replayed = unlessUnreadable(() => readCounters(join(directory, databaseName)));
   if (alone === null) return isClosed && (replayed === null || replayed.serial < serial) ? 'doubtful' : 'own';

@@ -1,11 +1,13 @@
 /**
- * When received data is acknowledged. The acknowledgement of a single datagram travels with the next packet to the peer, or alone
- * after 10 to 20 ms. RFC 9000 allows a delay of 25 ms (`max_ack_delay`, section 18.2) and asks for an acknowledgement of
- * every second packet (section 13.2.2).
+ * When received data is acknowledged. The acknowledgement of a single datagram travels with the next packet
+ * to the peer, or alone after 10 to 20 ms. RFC 9000 allows a delay of 25 ms (`max_ack_delay`, section 18.2)
+ * and asks for an acknowledgement of every second packet (section 13.2.2).
  */
 import type { TransportTimers } from '../timers.ts';
 
-/** Delayed acknowledgements leave at multiples of this interval, so that one wake-up serves all connections. */
+/**
+ * Delayed acknowledgements leave at multiples of this interval, so that one wake-up serves all connections.
+ */
 const gridMs = 10;
 
 export class Acknowledgement {
@@ -13,11 +15,14 @@ export class Acknowledgement {
   #received = 0;
   /** Something besides an acknowledgement has to be sent, such as stream data or a close. */
   #hasWords = false;
-  /** A timer of its own, so that the connection's timer for keep-alives need not be set twice for each message. */
+  /**
+   * A timer of its own, so that the connection's timer for keep-alives need not be set twice for each
+   * message.
+   */
   #timer: unknown = null;
   /**
-   * Whether received data was acknowledged before. The first acknowledgement is never delayed, because the end of the TLS handshake
-   * leaves in the same packet.
+   * Whether received data was acknowledged before. The first acknowledgement is never delayed, because the
+   * end of the TLS handshake leaves in the same packet.
    */
   #hasBegun = false;
 

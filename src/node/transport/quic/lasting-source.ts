@@ -1,6 +1,7 @@
 /**
- * A wildcard UDP socket sends from the address that the system prefers, and that is a privacy address where there is one. A peer
- * that has dialled the lasting address drops such answers, and so does its firewall. Node has no function for the preference.
+ * A wildcard UDP socket sends from the address that the system prefers, and that is a privacy address where
+ * there is one. A peer that has dialled the lasting address drops such answers, and so does its firewall.
+ * Node has no function for the preference.
  */
 import { readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -13,7 +14,10 @@ const preferLasting = Int32Array.of(2);
 const addressBytes = 28;
 
 // t[impl listen.dialable]
-/** Node does not tell a socket's descriptor, so this sets the option on each IPv6 socket with that port. Throws where the system cannot. */
+/**
+ * Node does not tell a socket's descriptor, so this sets the option on each IPv6 socket with that port.
+ * Throws where the system cannot.
+ */
 export function preferLastingSource(port: number): void {
   const library = (createRequire(import.meta.url)('koffi') as typeof import('koffi')).load(null);
   const nameOf = library.func('int getsockname(int socket, void *address, void *size)');

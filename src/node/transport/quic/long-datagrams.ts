@@ -1,27 +1,35 @@
 /**
  * Notices a sender that makes no progress although its peer answers.
  *
- * A tunnel or a router can begin to drop long datagrams after the handshake. Keep-alives are short and still pass, so the connection stays
- * open, while no payload arrives. QUIC cannot adapt, because its datagrams already have the least size that it allows.
+ * A tunnel or a router can begin to drop long datagrams after the handshake. Keep-alives are short and still
+ * pass, so the connection stays open, while no payload arrives. QUIC cannot adapt, because its datagrams
+ * already have the least size that it allows.
  *
- * Quiche counts lost bytes, but does not say which datagrams arrived. So from a long datagram on, the lost bytes are compared
- * with the sent ones, period by period. A thin line with a short queue loses over half of them, and a line that is down for a moment
- * loses all in one period. Only a path that drops long datagrams loses nearly all in one period after the other.
+ * Quiche counts lost bytes, but does not say which datagrams arrived. So from a long datagram on, the lost
+ * bytes are compared with the sent ones, period by period. A thin line with a short queue loses over half of
+ * them, and a line that is down for a moment loses all in one period. Only a path that drops long datagrams
+ * loses nearly all in one period after the other.
  *
- * A loss is known when the peer acknowledges a later datagram. So repeated retransmissions begin with a short one, and a period ends only
- * with news of a loss.
+ * A loss is known when the peer acknowledges a later datagram. So repeated retransmissions begin with a short
+ * one, and a period ends only with news of a loss.
  */
 
 /** Every IPv4 path carries packets of 576 bytes (RFC 791), which leaves this much beside the headers. */
 const shortBytesMax = 500;
 /** Room for a header and a few bytes of data. */
 export const probeBytes = 100;
-/** Earlier time-outs are ordinary losses. A probe splits the data into more datagrams, which harms a line that is merely lossy. */
+/**
+ * Earlier time-outs are ordinary losses. A probe splits the data into more datagrams, which harms a line that
+ * is merely lossy.
+ */
 const timeoutsBeforeProbe = 3;
 /** Pieces of a payload slip through in short datagrams, so not everything is lost. */
 const lostShareMin = 0.8;
 const badPeriodsMin = 2;
-/** A period without news of a loss ends after this many times its length, unless retransmissions still wait for an answer. */
+/**
+ * A period without news of a loss ends after this many times its length, unless retransmissions still wait
+ * for an answer.
+ */
 const overdueFactor = 3;
 
 interface Period {
@@ -38,13 +46,17 @@ export class LongDatagrams {
   readonly #lostBytes: () => number;
   readonly #nowMs: () => number;
   #countedLostBytes = 0;
-  /** QUIC time-outs in this period since quiche last reported lost bytes. A keep-alive of the peer is no answer to a retransmission. */
+  /**
+   * QUIC time-outs in this period since quiche last reported lost bytes. A keep-alive of the peer is no
+   * answer to a retransmission.
+   */
   #timeouts = 0;
   /** Null while only short datagrams are sent, so that an idle link costs no counting. */
   #period: Period | null = null;
   /**
-   * The timer fired, and the connection has not tried to send since. It counts as a time-out only if a datagram follows:
-   * quiche's wait is given in whole milliseconds, rounded down, so the timer can fire before quiche has anything to do.
+   * The timer fired, and the connection has not tried to send since. It counts as a time-out only if a
+   * datagram follows: quiche's wait is given in whole milliseconds, rounded down, so the timer can fire
+   * before quiche has anything to do.
    */
   #hasTimerFired = false;
   areDropped = false;
@@ -83,7 +95,8 @@ export class LongDatagrams {
     const period = this.#period;
     if (period === null) return;
     const nowMs = this.#nowMs();
-    // Asking quiche for its losses is slow. Without a sign of trouble, it is asked only at the end of the period.
+    // Asking quiche for its losses is slow. Without a sign of trouble, it is asked only at the end of the
+    // period.
     const isCalm = this.#timeouts === 0 && period.lostBytes === 0 && period.badBefore === 0;
     if (isCalm && nowMs - period.sinceMs < this.#periodMs) return;
     const lostBytes = this.#lostBytes() - this.#countedLostBytes;

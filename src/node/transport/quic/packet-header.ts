@@ -2,7 +2,9 @@
 
 /** Length of the connection ids we choose. */
 export const connectionIdBytes = 16;
-/** Smallest first datagram of a client. It prevents amplification attacks, because answers are never longer. */
+/**
+ * Smallest first datagram of a client. It prevents amplification attacks, because answers are never longer.
+ */
 export const initialDatagramBytesMin = 1_200;
 
 const connectionIdBytesMax = 20;

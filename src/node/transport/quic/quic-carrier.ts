@@ -1,7 +1,7 @@
 /**
- * QUIC: a UDP socket per listen address, shared by every protocol and every dial. Datagrams are routed by connection id;
- * those of strangers may start a handshake, after version negotiation, the stateless retry and the limits. Until a packet
- * has passed all that is stateless, it costs no memory.
+ * QUIC: a UDP socket per listen address, shared by every protocol and every dial. Datagrams are routed by
+ * connection id; those of strangers may start a handshake, after version negotiation, the stateless retry and
+ * the limits. Until a packet has passed all that is stateless, it costs no memory.
  */
 import { randomBytes } from 'node:crypto';
 import { orElse } from '../../../support/files/index.ts';
@@ -23,7 +23,8 @@ import { createRetryTokens, type RetryTokens } from './retry-tokens.ts';
 import { bindUdpSocket, type Remote, type UdpReceiver, type UdpSocket } from './udp-socket.ts';
 
 /**
- * Limit of cached configurations, one for each protocol that this program dials. More would be a programming error.
+ * Limit of cached configurations, one for each protocol that this program dials. More would be a programming
+ * error.
  */
 const clientConfigsMax = 16;
 

@@ -6,7 +6,10 @@ import { type NativeConfig, quiche } from './native.ts';
 /** The largest payload a UDP datagram can carry. */
 const datagramBytesAcceptedMax = 65_527;
 
-/** The configuration for accepted connections. Protocols and their stream limits are filled in as they register. */
+/**
+ * The configuration for accepted connections. Protocols and their stream limits are filled in as they
+ * register.
+ */
 export function serverConfig(identity: Identity, limits: TransportLimits): NativeConfig {
   const config = commonConfig(identity, limits);
   config.setInitialMaxStreamsUni(limits.clientUnidirectionalStreamsMax);

@@ -44,7 +44,9 @@ export class QuicWire implements Wire, StreamWire {
   /** The part of `packet` that one datagram may fill. */
   readonly #room: Uint8Array;
   #events: WireEvents | null = null;
-  /** Sending a delayed acknowledgement failed. The next round throws the error, which closes the connection. */
+  /**
+   * Sending a delayed acknowledgement failed. The next round throws the error, which closes the connection.
+   */
   #failure: { readonly error: unknown } | null = null;
   #heardAt: number;
   #isSilent = false;
@@ -68,7 +70,9 @@ export class QuicWire implements Wire, StreamWire {
     this.#receiveInfo = { from: { host: remote.host, port: remote.port }, to: options.local };
   }
 
-  /** A wire that uses the socket `from` goes on over `to`, which has the same port. The peer notices nothing. */
+  /**
+   * A wire that uses the socket `from` goes on over `to`, which has the same port. The peer notices nothing.
+   */
   changeSocket(from: UdpSocket, to: UdpSocket): void {
     const { socket, remote } = this.#options;
     if (socket === from)
@@ -112,7 +116,8 @@ export class QuicWire implements Wire, StreamWire {
     this.#long.heard();
     // Only data fills a datagram, once the handshake is over.
     if (datagram.length * 2 > limits.datagramBytesMax) this.heldBytes += datagram.length;
-    // Quiche keeps a record of each acknowledgement until the peer confirms it, so a short datagram counts as a full one.
+    // Quiche keeps a record of each acknowledgement until the peer confirms it, so a short datagram counts as
+    // a full one.
     this.#events.heard(Math.max(datagram.length, limits.datagramBytesMax));
     // t[impl flow.lone-datagram]
     // More datagrams usually follow a full one, and are answered together.
@@ -154,7 +159,8 @@ export class QuicWire implements Wire, StreamWire {
     this.#acknowledgement.sent();
     for (let count = 0; count < limits.datagramsPerTurnMax; count += 1) {
       const made = this.#native.send(this.#long.isProbeDue ? packet.subarray(0, probeBytes) : this.#room);
-      // Packets of the handshake cannot be shortened. Data of the peer shows that both sides have finished it.
+      // Packets of the handshake cannot be shortened. Data of the peer shows that both sides have finished
+      // it.
       if (this.#hasStreamData) this.#long.sent(made?.[0] ?? 0);
       if (made === null) return false;
       const datagram = Buffer.allocUnsafe(made[0]);
@@ -180,8 +186,8 @@ export class QuicWire implements Wire, StreamWire {
   };
 
   /**
-   * Quiche does not report unacknowledged data. While there is any, its next timer is the retransmission timer,
-   * which is much earlier than the idle time-out.
+   * Quiche does not report unacknowledged data. While there is any, its next timer is the retransmission
+   * timer, which is much earlier than the idle time-out.
    */
   isDelivered(): boolean {
     const timeout = this.#native.timeout();
@@ -217,7 +223,10 @@ export class QuicWire implements Wire, StreamWire {
   }
 
   // t[impl idle.timeout]
-  /** Quiche starts its idle time-out again when it asks for a sign of life (RFC 9000, section 10.1), so it would end too late. */
+  /**
+   * Quiche starts its idle time-out again when it asks for a sign of life (RFC 9000, section 10.1), so it
+   * would end too late.
+   */
   #silenceLeftMs(): number {
     const { limits, timers } = this.#options;
     return this.#heardAt + limits.idleTimeoutMs - timers.monotonicMs();
@@ -266,8 +275,8 @@ export class QuicWire implements Wire, StreamWire {
 
   // t[impl flow.full-datagrams]
   /**
-   * Of long data, as much as fills whole datagrams. Quiche would send the rest of its window in a short one, whose
-   * acknowledgement frees room for another short one. On a slow line most datagrams end up short.
+   * Of long data, as much as fills whole datagrams. Quiche would send the rest of its window in a short one,
+   * whose acknowledgement frees room for another short one. On a slow line most datagrams end up short.
    */
   #lengthToSend(id: number, length: number): number {
     const perDatagram = this.#options.limits.datagramBytesMax - datagramOverheadBytes;
@@ -302,7 +311,10 @@ export class QuicWire implements Wire, StreamWire {
     return kind === 'bidirectional' ? this.#native.peerStreamsLeftBidi() : this.#native.peerStreamsLeftUni();
   }
 
-  /** Sends a delayed acknowledgement. The connection needs a round only if other frames were sent too, or still wait. */
+  /**
+   * Sends a delayed acknowledgement. The connection needs a round only if other frames were sent too, or
+   * still wait.
+   */
   #acknowledge(): void {
     try {
       if (!this.pump(false) && this.isDelivered()) return;
@@ -314,8 +326,8 @@ export class QuicWire implements Wire, StreamWire {
 
   /** Shutting down a finished direction of the stream is not an error. */
   #shutDown(id: number, side: (typeof quiche.Shutdown)[keyof typeof quiche.Shutdown], code: number): void {
-    // The waiting acknowledgement leaves in a packet of its own: in one packet with the reset, the peer's quiche would drop the
-    // stream and lose the code.
+    // The waiting acknowledgement leaves in a packet of its own: in one packet with the reset, the peer's
+    // quiche would drop the stream and lose the code.
     if (this.#acknowledgement.isWaiting) {
       this.#acknowledgement.hasWords();
       this.pump(false);

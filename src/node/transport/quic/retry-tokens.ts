@@ -1,7 +1,7 @@
 /**
  * Tokens of the stateless retry: a client that sends one back can receive at the address it claims. A token
- * holds the connection id the client chose first and when it ends, under a MAC over both, the client's address
- * and port, and the id we answered with. Nothing is remembered; a restart makes old tokens void.
+ * holds the connection id the client chose first and when it ends, under a MAC over both, the client's
+ * address and port, and the id we answered with. Nothing is remembered; a restart makes old tokens void.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 
@@ -35,8 +35,8 @@ export function createRetryTokens(options: { readonly lifeMs: number; monotonicM
       return Buffer.concat([macOf(source, body), body]);
     },
     /**
-     * The connection id that the client chose first; null when the token is forged, belongs to another client, or has
-     * expired.
+     * The connection id that the client chose first; null when the token is forged, belongs to another
+     * client, or has expired.
      */
     verify: (source: TokenSource, token: Uint8Array): Uint8Array | null => {
       if (token.length <= macBytes + deadlineBytes) return null;

@@ -1,6 +1,6 @@
 /**
- * The frames inside a TLS connection. Each has a head of seven bytes (kind, stream, length of the body) in network
- * order. They replace the frames of QUIC for TCP. docs/spec/transport.md has the table.
+ * The frames inside a TLS connection. Each has a head of seven bytes (kind, stream, length of the body) in
+ * network order. They replace the frames of QUIC for TCP. docs/spec/transport.md has the table.
  */
 
 // t[impl carrier.frames]

@@ -1,6 +1,6 @@
 /**
- * Tests whether the path to a node drops long packets. A node ends a connection at once that begins with anything but TLS, so its answer
- * shows that the first packet arrived.
+ * Tests whether the path to a node drops long packets. A node ends a connection at once that begins with
+ * anything but TLS, so its answer shows that the first packet arrived.
  */
 import { createConnection } from 'node:net';
 import { parseHostPort } from './proxy-tunnel.ts';
@@ -16,7 +16,10 @@ const shortAnswerMs = 3_000;
 const longAnswerMs = (roundTripMs: number) => 1_000 + 7 * roundTripMs;
 
 // t[impl carrier.probe-path]
-/** True when short packets are answered and long ones are not. False also for an address where nothing answers. */
+/**
+ * True when short packets are answered and long ones are not. False also for an address where nothing
+ * answers.
+ */
 export async function dropsLongPackets(address: string): Promise<boolean> {
   const to = parseHostPort(address);
   if (to === null) return false;

@@ -1,4 +1,7 @@
-/** A TCP connection through an HTTP proxy, by `CONNECT` (RFC 9110, section 9.3.6). The proxy sees only TLS between two pinned keys. */
+/**
+ * A TCP connection through an HTTP proxy, by `CONNECT` (RFC 9110, section 9.3.6). The proxy sees only TLS
+ * between two pinned keys.
+ */
 import { createConnection, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { byName, errorCode } from '../../../support/files/index.ts';
@@ -27,8 +30,8 @@ const statusCharactersMax = 80;
 const endOfHeaders = '\r\n\r\n';
 
 /**
- * Reads `http://[USER:PASSWORD@]HOST:PORT`; null for anything else. Percent escapes are decoded. People also paste passwords
- * unescaped, so the last `@` ends the password.
+ * Reads `http://[USER:PASSWORD@]HOST:PORT`; null for anything else. Percent escapes are decoded. People also
+ * paste passwords unescaped, so the last `@` ends the password.
  */
 export function parseProxy(text: string): HttpProxy | null {
   const [, user, password = '', authority = ''] =
@@ -44,7 +47,10 @@ export function decodePercent(text: string): string {
   return text.replace(/(?:%[0-9a-f]{2})+/gi, (run) => Buffer.from(run.replaceAll('%', ''), 'hex').toString());
 }
 
-/** Reads `ip:port`, `[ip]:port` or `name:port`; null for anything else, and for an address that names no single host. */
+/**
+ * Reads `ip:port`, `[ip]:port` or `name:port`; null for anything else, and for an address that names no
+ * single host.
+ */
 export function parseHostPort(text: string): HostPort | null {
   const named = parseNamedAddress(text);
   if (named !== null) return { host: named.name, port: named.port };
@@ -53,7 +59,10 @@ export function parseHostPort(text: string): HostPort | null {
   return isOneHost ? { host: address.ip, port: address.port } : null;
 }
 
-/** Writes wait until the proxy has agreed. Fails with `ProxyError` until then. The dial's time-out bounds the wait. */
+/**
+ * Writes wait until the proxy has agreed. Fails with `ProxyError` until then. The dial's time-out bounds the
+ * wait.
+ */
 export class ProxyTunnel extends Duplex {
   readonly #socket: Socket;
   readonly #proxy: string;

@@ -1,10 +1,16 @@
-/** A TCP socket whose packets pass every path, in both directions. Node has no function for the size of segments. */
+/**
+ * A TCP socket whose packets pass every path, in both directions. Node has no function for the size of
+ * segments.
+ */
 import { closeSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { Socket } from 'node:net';
 import { orElse } from '../../../support/files/index.ts';
 
-/** Every IPv4 path carries packets of 576 bytes (RFC 791). The handshake tells the peer this size, which then keeps to it as well. */
+/**
+ * Every IPv4 path carries packets of 576 bytes (RFC 791). The handshake tells the peer this size, which then
+ * keeps to it as well.
+ */
 const segmentBytes = 536;
 
 /** Linux's numbers. */
@@ -20,7 +26,10 @@ type OpenSocket = (family: 4 | 6) => number;
 let open: OpenSocket | null | undefined;
 
 // t[impl carrier.short-segments]
-/** A socket that is not connected yet. Null where the system makes none: a dial then uses a plain one, which reports any lasting error. */
+/**
+ * A socket that is not connected yet. Null where the system makes none: a dial then uses a plain one, which
+ * reports any lasting error.
+ */
 export function socketWithShortSegments(family: 4 | 6): Socket | null {
   if (open === undefined) open = load();
   const fd = open?.(family) ?? -1;

@@ -1,6 +1,6 @@
 /**
- * The TCP carrier: TLS 1.3 for machines without QUIC and networks without UDP, with the same certificates, protocol
- * names and ports. A completed TCP connection proves the client's address, so no retry is needed.
+ * The TCP carrier: TLS 1.3 for machines without QUIC and networks without UDP, with the same certificates,
+ * protocol names and ports. A completed TCP connection proves the client's address, so no retry is needed.
  */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, Socket } from 'node:net';
@@ -14,7 +14,8 @@ import { type HostPort, type HttpProxy, ProxyTunnel } from './proxy-tunnel.ts';
 import { socketWithShortSegments } from './short-segments.ts';
 import { TlsWire } from './tls-wire.ts';
 
-// An import would also load all root certificates, which no link needs. Most commands need no TLS of Node at all.
+// An import would also load all root certificates, which no link needs. Most commands need no TLS of Node at
+// all.
 const tls = () => process.getBuiltinModule('node:tls');
 
 export class TcpCarrier implements Carrier {

@@ -1,6 +1,6 @@
 /**
- * Streams inside one TLS connection, with flow control, so that a slow reader blocks only its own stream. Every
- * buffer has a limit, and a peer that exceeds one breaks the protocol.
+ * Streams inside one TLS connection, with flow control, so that a slow reader blocks only its own stream.
+ * Every buffer has a limit, and a peer that exceeds one breaks the protocol.
  */
 import { ByteQueue } from '../byte-queue.ts';
 import type { TransportLimits } from '../limits.ts';
@@ -246,7 +246,9 @@ export class TcpStreams implements StreamWire {
     if (stream.isReadOver) this.#streams.delete(id);
   }
 
-  /** Counts bytes that do not wait any more, and lets the peer send as many again once they are worth a frame. */
+  /**
+   * Counts bytes that do not wait any more, and lets the peer send as many again once they are worth a frame.
+   */
   #taken(bytes: number): void {
     this.#takenBytes += bytes;
     if (this.#takenBytes * 2 < windowBytes) return;

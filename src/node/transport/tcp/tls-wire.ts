@@ -1,6 +1,6 @@
 /**
- * The wire of a connection over TCP. TLS 1.3 verifies the keys, and frames carry the streams. Further frames replace
- * what QUIC has built in: keep-alives, close codes and close reasons.
+ * The wire of a connection over TCP. TLS 1.3 verifies the keys, and frames carry the streams. Further frames
+ * replace what QUIC has built in: keep-alives, close codes and close reasons.
  */
 
 import type { TLSSocket } from 'node:tls';
@@ -36,9 +36,15 @@ interface TlsWireOptions {
 
 /** Bytes handed to the socket that the system has not taken yet; streams wait beyond. */
 const socketBufferedBytesMax = 262_144;
-/** Frames without data, such as answers to `ask` and resets, that may wait for a peer. They cannot wait for room as data does. */
+/**
+ * Frames without data, such as answers to `ask` and resets, that may wait for a peer. They cannot wait for
+ * room as data does.
+ */
 const controlFramesMax = 4_096;
-/** TLS delivers nothing of a record before its end, and the one with the hello has to arrive within five seconds at the least rate. */
+/**
+ * TLS delivers nothing of a record before its end, and the one with the hello has to arrive within five
+ * seconds at the least rate.
+ */
 const recordBytesMax = 2_048;
 const handshakeFailure = 40;
 
@@ -153,7 +159,8 @@ export class TlsWire implements Wire {
     this.pump();
     this.#state = 'ending';
     this.#lingersUntil = timers.monotonicMs() + limits.handshakeTimeoutMs;
-    // What the peer still sends is read and dropped: unread, it would make the system withdraw our last words.
+    // What the peer still sends is read and dropped: unread, it would make the system withdraw our last
+    // words.
     this.#socket.resume();
     this.#socket.end();
   }
@@ -240,7 +247,8 @@ export class TlsWire implements Wire {
     }
     this.#heard();
     // t[impl idle.slow-reader]
-    // On a slow line the peer's request for a sign of life waits behind its data, for longer than its idle time-out.
+    // On a slow line the peer's request for a sign of life waits behind its data, for longer than its idle
+    // time-out.
     const isMute = this.#heardAt - this.#wroteAt >= this.#options.limits.keepAliveMs;
     if (isMute && this.#out.length === 0) this.#write(frame(frameKinds.alive, 0));
   }

@@ -1,4 +1,7 @@
-/** A mistake in a file, and how a person reads it. It loads no YAML library, so that programs can show mistakes that a node found. */
+/**
+ * A mistake in a file, and how a person reads it. It loads no YAML library, so that programs can show
+ * mistakes that a node found.
+ */
 
 export interface FileProblem {
   /** The file with the mistake, if that is one that the main file names. */

@@ -1,5 +1,6 @@
 /**
- * Reads a YAML or JSON file within limits and reports every mistake with its line. The callers interpret the fields.
+ * Reads a YAML or JSON file within limits and reports every mistake with its line. The callers interpret the
+ * fields.
  */
 import {
   Composer,
@@ -41,7 +42,10 @@ interface EntriesLimit {
 
 const entryMarks: ReadonlySet<string> = new Set([':', '-', ',', '?', '---', '...']);
 
-/** Callers read such a value as it is written. The library would decode it, and its builds differ in what they accept as base64. */
+/**
+ * Callers read such a value as it is written. The library would decode it, and its builds differ in what they
+ * accept as base64.
+ */
 const undecodedBinary: ScalarTag = { tag: 'tag:yaml.org,2002:binary', resolve: () => new Uint8Array() };
 
 export class YamlFile {
@@ -80,7 +84,9 @@ export class YamlFile {
     return this.lineAt(Math.max(from, this.#text.indexOf(text, from)));
   }
 
-  /** The line of the file that has this line of a block (`name: |`); null when no block begins at the offset. */
+  /**
+   * The line of the file that has this line of a block (`name: |`); null when no block begins at the offset.
+   */
   lineInBlock(from: number, line: number): number | null {
     return /^[^\n:]*: +\|/.test(this.#text.slice(from, from + shownTextCharactersMax))
       ? this.lineAt(from) + line
@@ -155,7 +161,10 @@ export class YamlFile {
       this.#reportSyntax(at, 'has a no-break space at the beginning of a line: type ordinary ones');
   }
 
-  /** Reports tabs and JSON comments first: the parser reads them as text, or reports a misleading error further down. */
+  /**
+   * Reports tabs and JSON comments first: the parser reads them as text, or reports a misleading error
+   * further down.
+   */
   #reportUsualSuspect(hasErrors: boolean): void {
     const isJson = /^\s*(?:[[{]|\/[/*])/.test(this.#text);
     const at = this.#text.search(isJson ? /^[ \t]*\/[/*]/m : /^ *\t[^\S\n]*\S/m);
@@ -165,7 +174,8 @@ export class YamlFile {
   }
 
   /**
-   * Unquoted text that begins with `!` or `&` silently loses its first word in YAML, so it is reported as a mistake.
+   * Unquoted text that begins with `!` or `&` silently loses its first word in YAML, so it is reported as a
+   * mistake.
    */
   #checkMarks(parts: readonly Part[]): void {
     const used = new Set<string>();
@@ -181,7 +191,10 @@ export class YamlFile {
     }
   }
 
-  /** Without quotes `{{name}}` is a map whose only name is a map, and `[::]:7891` within a list is one named by a list. */
+  /**
+   * Without quotes `{{name}}` is a map whose only name is a map, and `[::]:7891` within a list is one named
+   * by a list.
+   */
   #checkBraces({ key, value }: Pair, parent: unknown): void {
     if (!isCollection(key) || key.flow !== true) return;
     const isDouble = this.#text.startsWith('{{', offset(parent));
@@ -201,7 +214,10 @@ export class YamlFile {
     this.#reportSyntax(at, syntaxProblem('TAG_RESOLVE_FAILED', '', this.#text, at));
   }
 
-  /** YAML ends an unquoted text before ` #`, also in `Room #5` and `#general`. Comments mostly have a blank after the `#`. */
+  /**
+   * YAML ends an unquoted text before ` #`, also in `Room #5` and `#general`. Comments mostly have a blank
+   * after the `#`.
+   */
   #findCutText({ type, value, range, source }: Scalar): void {
     if (type !== 'PLAIN' || (typeof value !== 'string' && value !== null)) return;
     if (source === '~')
@@ -295,7 +311,10 @@ export class YamlFile {
 
 type Part = { readonly node: unknown; readonly parent: unknown };
 
-/** The nodes and pairs of a document, in the order of the text. The library's `visit` copies its path at every node. */
+/**
+ * The nodes and pairs of a document, in the order of the text. The library's `visit` copies its path at every
+ * node.
+ */
 function partsOf(node: unknown, parent: unknown = null, parts: Part[] = []): readonly Part[] {
   parts.push({ node, parent });
   const children = isCollection(node) ? node.items : isPair(node) ? [node.key, node.value] : [];
@@ -303,7 +322,10 @@ function partsOf(node: unknown, parent: unknown = null, parts: Part[] = []): rea
   return parts;
 }
 
-/** The library makes an `Error` of every mistake, and a file may have one in each word. Their stacks would cost more than all else. */
+/**
+ * The library makes an `Error` of every mistake, and a file may have one in each word. Their stacks would
+ * cost more than all else.
+ */
 function withoutStacks<Result>(parse: () => Result): Result {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
@@ -333,8 +355,8 @@ export function offset(node: unknown): number {
 const shownCharactersMax = 40;
 
 /**
- * Explains syntax errors in YAML to users who do not know YAML.
- * Gives the predicate for an error message whose subject is the file. `code` and `message` come from the YAML library; `at` is the offset.
+ * Explains syntax errors in YAML to users who do not know YAML. Gives the predicate for an error message
+ * whose subject is the file. `code` and `message` come from the YAML library; `at` is the offset.
  */
 export function syntaxProblem(code: string, message: string, text: string, at: number): string {
   const [line = ''] = text.slice(at, at + shownCharactersMax).split('\n', 1);

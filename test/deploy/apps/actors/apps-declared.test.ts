@@ -154,8 +154,8 @@ describe('a file that differs', () => {
   it("a file is repaired when the system reports a write to it, and the app's command runs", () => {
     member.hooks.wrote(target);
     grove.advance(1_000);
-    // The operation has the reason `drift`. The file had the right content, so the command had no changed file to
-    // report.
+    // The operation has the reason `drift`. The file had the right content, so the command had no changed
+    // file to report.
     expect(member.store.apps.operations('web', 1)).toMatchObject([{ reason: 'drift', state: 'succeeded' }]);
     expect(member.store.apps.app('web')).toMatchObject({ filesState: 'same', pendingRun: null });
   });

@@ -1,4 +1,7 @@
-/** Apps on whole nodes: changes by operators and by the grove, the commands they run, and the events they cause. */
+/**
+ * Apps on whole nodes: changes by operators and by the grove, the commands they run, and the events they
+ * cause.
+ */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { appEventTypes, appOf, create, map, paramOf, paramValue, runsOf } from './app-fixture.ts';

@@ -1,4 +1,7 @@
-/** Signed apps that wait for their files, on whole nodes. The leader gets the objects of a source only when a test uploads them. */
+/**
+ * Signed apps that wait for their files, on whole nodes. The leader gets the objects of a source only when a
+ * test uploads them.
+ */
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

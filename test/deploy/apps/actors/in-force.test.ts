@@ -1,4 +1,7 @@
-/** Whole nodes that configure a small machine: a package, a file, and a service that keeps what it read at its restart. */
+/**
+ * Whole nodes that configure a small machine: a package, a file, and a service that keeps what it read at its
+ * restart.
+ */
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { storedApp } from '../../../../src/deploy/apps/actors/app-values.ts';

@@ -1,4 +1,7 @@
-/** Whole nodes with a service that has a database. Release N has the schema N, and its tool refuses a newer database, as Knex does. */
+/**
+ * Whole nodes with a service that has a database. Release N has the schema N, and its tool refuses a newer
+ * database, as Knex does.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

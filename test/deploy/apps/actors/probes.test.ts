@@ -1,4 +1,7 @@
-/** Probes of a probation on whole nodes: they blame a change for a service that restarts, and not for what other members do. */
+/**
+ * Probes of a probation on whole nodes: they blame a change for a service that restarts, and not for what
+ * other members do.
+ */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
 import { TestGrove, type TestNode } from '../../../actors/test-grove.ts';
@@ -18,7 +21,10 @@ beforeEach(async () => {
 });
 afterEach(() => grove.close());
 
-/** Leaves the value `second` on probation. Returns a function that lets ten minutes pass and lists the values that ran. */
+/**
+ * Leaves the value `second` on probation. Returns a function that lets ten minutes pass and lists the values
+ * that ran.
+ */
 async function onProbation(node: TestNode, change: Partial<AppDefinition> = {}) {
   const follow = { greeting: 'hail' };
   await create(node, appOf('web', { params: [paramOf('greeting')], follow, confirm, ...change }));

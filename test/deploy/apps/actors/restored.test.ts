@@ -1,4 +1,7 @@
-/** Whole nodes, of which one is restored on a new machine. The backup has release 1, and the window is closed at the restore. */
+/**
+ * Whole nodes, of which one is restored on a new machine. The backup has release 1, and the window is closed
+ * at the restore.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';

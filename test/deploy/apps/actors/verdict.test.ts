@@ -1,4 +1,7 @@
-/** Situations in which a member must not be called up to date, and in which a wait must not succeed, on whole nodes. */
+/**
+ * Situations in which a member must not be called up to date, and in which a wait must not succeed, on whole
+ * nodes.
+ */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
 import { withFollowers } from '../../../../src/deploy/operate/fleet/followers.ts';

@@ -1,4 +1,7 @@
-/** The rules and the chart are written apart. A step of the rules for which the chart has no arrow would fail the app's actor at every try. */
+/**
+ * The rules and the chart are written apart. A step of the rules for which the chart has no arrow would fail
+ * the app's actor at every try.
+ */
 import { expect, it } from 'vitest';
 import { phaseAfter, phaseMachine } from '../../../../src/deploy/apps/machine/phase-machine.ts';
 import * as rules from '../../../../src/deploy/apps/rules/index.ts';

@@ -1,4 +1,7 @@
-/** A grove of four whole nodes for the tests of trials. `formGrove` makes the exported nodes anew for each test. */
+/**
+ * A grove of four whole nodes for the tests of trials. `formGrove` makes the exported nodes anew for each
+ * test.
+ */
 import { expect, onTestFinished } from 'vitest';
 import { servedNodeOf } from '../../../../src/daemon/control/node-control.ts';
 import {

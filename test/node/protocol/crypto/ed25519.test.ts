@@ -1,4 +1,7 @@
-/** The plain implementation of Ed25519 against the signer contract, and against OpenSSL on the contract's edge cases. */
+/**
+ * The plain implementation of Ed25519 against the signer contract, and against OpenSSL on the contract's edge
+ * cases.
+ */
 import { createPublicKey, verify } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import {

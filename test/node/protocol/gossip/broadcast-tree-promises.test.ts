@@ -45,7 +45,10 @@ const turns: fc.Arbitrary<readonly Turn[]> = fc.array(
   { maxLength: 80 },
 );
 
-/** The next payload after the newest here: the following number, one further on, or a smaller hash under this number. */
+/**
+ * The next payload after the newest here: the following number, one further on, or a smaller hash under this
+ * number.
+ */
 function nextName({ newest }: TreeState, choice: number): string {
   const { seq, hash } = newest.version;
   if (choice === 0 && hash > 'b') return `${String.fromCharCode(hash.charCodeAt(0) - 1)}${seq}`;

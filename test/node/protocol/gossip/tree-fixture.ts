@@ -1,6 +1,6 @@
 /**
- * The broadcast tree in short words: links and payloads go by names, and what goes out is text that reads like a log:
- * `a: hello p5 eager`, `b: p6`, `c: p6 as patch of p5`, `search in 15 ms`.
+ * The broadcast tree in short words: links and payloads go by names, and what goes out is text that reads
+ * like a log: `a: hello p5 eager`, `b: p6`, `c: p6 as patch of p5`, `search in 15 ms`.
  */
 
 import {
@@ -57,7 +57,10 @@ export function opens(linkId: string, { isKnown = false } = {}): TreeEvent {
   return { type: 'link.opened', linkId, fingerprint: peerOf(linkId), isKnown };
 }
 
-/** What a hello says besides the payload its sender holds. `push: undefined` is one of a program that lacks lazy links. */
+/**
+ * What a hello says besides the payload its sender holds. `push: undefined` is one of a program that lacks
+ * lazy links.
+ */
 interface Wishes {
   readonly push?: PushMode | undefined;
   readonly patches?: boolean | undefined;
@@ -104,7 +107,9 @@ export function greetsPlainly(linkId: string, name: string): TreeEvent {
   return greets(linkId, name, old);
 }
 
-/** A payload came over this link and is verified. The payload can be forwarded as a patch of its predecessor. */
+/**
+ * A payload came over this link and is verified. The payload can be forwarded as a patch of its predecessor.
+ */
 export function brings(
   linkId: string,
   name: string,
@@ -206,8 +211,8 @@ export function linked(name: string, ...linkIds: readonly string[]): TreeState {
 }
 
 /**
- * A member that holds `p5`, which link `a` brought. Links `b`, `c` and `d` are lazy for their peers, which get their
- * payloads elsewhere, and eager for us.
+ * A member that holds `p5`, which link `a` brought. Links `b`, `c` and `d` are lazy for their peers, which
+ * get their payloads elsewhere, and eager for us.
  */
 export const fed: TreeState = settled(
   walk(

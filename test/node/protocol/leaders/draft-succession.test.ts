@@ -1,4 +1,7 @@
-/** Standbys, hand-overs, takeovers and recoveries: what a grove's next payload says of its leaders, and who wins. */
+/**
+ * Standbys, hand-overs, takeovers and recoveries: what a grove's next payload says of its leaders, and who
+ * wins.
+ */
 import { describe, expect, it } from 'vitest';
 import {
   branchedFrom,

@@ -1,4 +1,7 @@
-/** A payload shares its unchanged parts with the one before it, and what was found out about them. None of that may change a result. */
+/**
+ * A payload shares its unchanged parts with the one before it, and what was found out about them. None of
+ * that may change a result.
+ */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {

@@ -1,4 +1,6 @@
-/** The one judgement of a payload's content. Each refusal is shown by changing one thing in a good payload. */
+/**
+ * The one judgement of a payload's content. Each refusal is shown by changing one thing in a good payload.
+ */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {

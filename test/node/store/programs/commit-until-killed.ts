@@ -1,6 +1,6 @@
 /**
- * Commits payloads and appends events for ever, and prints each number once both are acknowledged. The second argument
- * says whose commits: a `leader`'s wait for the disk, a `follower`'s do not.
+ * Commits payloads and appends events for ever, and prints each number once both are acknowledged. The second
+ * argument says whose commits: a `leader`'s wait for the disk, a `follower`'s do not.
  */
 import { writeSync } from 'node:fs';
 import { openStore } from '../../../../src/node/store/index.ts';

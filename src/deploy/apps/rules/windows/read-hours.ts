@@ -1,8 +1,10 @@
 /**
- * Reads the hours of a maintenance window as people write them: `Mon-Fri 19:00-06:00, Sat-Sun`, `9pm-5am daily Europe/Berlin`.
+ * Reads the hours of a maintenance window as people write them: `Mon-Fri 19:00-06:00, Sat-Sun`,
+ * `9pm-5am daily Europe/Berlin`.
  *
- * A text is cut into lists of days and lists of times, and each list is paired with its neighbour. Days without times are open all
- * day, so a wrong pairing restarts a service at noon. What must always hold: ambiguous hours are marked as ambiguous.
+ * A text is cut into lists of days and lists of times, and each list is paired with its neighbour. Days
+ * without times are open all day, so a wrong pairing restarts a service at noon. What must always hold:
+ * ambiguous hours are marked as ambiguous.
  */
 import { isParamKind, isSecretKind, type Result } from '../../../../node/protocol/index.ts';
 import { alwaysOpen, dayMinutes, dayNames, modulo, type WindowHours, weekMinutes } from './window-hours.ts';
@@ -54,7 +56,10 @@ const twoMeanings =
   'has two meanings: its days may limit its times, as in "Mon-Fri 22:00-05:00", or be open all day, as in "Mon-Sun 22:00-05:00; Sat-Sun"';
 
 // g[impl window.hours]
-/** `param`: null without a value. A reason ends a sentence that begins with the param's name, and never shows the value. */
+/**
+ * `param`: null without a value. A reason ends a sentence that begins with the param's name, and never shows
+ * the value.
+ */
 export function readWindow(param: { readonly kind: string; readonly value?: string } | null): Reading {
   if (param === null) return { ok: false, reason: 'has no value' };
   const { kind, value = '' } = param;
@@ -97,7 +102,8 @@ function readParts(parts: readonly string[]): Reading {
     isDoubtful ||= first?.of === 'times' && second?.of === 'days' && second.hours.length < 7;
     lists.push(...paired(close, true));
   }
-  // "Every night; the weekend" is common. Other whole days beside bare times look like the days of those times.
+  // "Every night; the weekend" is common. Other whole days beside bare times look like the days of those
+  // times.
   const wholeDays = lists.flatMap(({ of, hours }) => (of === 'days' ? hours : []));
   const isWeekend = wholeDays.length === 2 && wholeDays.every(({ start }) => start >= 5 * dayMinutes);
   isDoubtful ||= wholeDays.length > 0 && !isWeekend && lists.some(({ of }) => of === 'times');

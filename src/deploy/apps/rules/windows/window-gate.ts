@@ -1,8 +1,9 @@
 /**
  * What waits while an app's maintenance window is closed.
  *
- * A wait lasts for days, and meanwhile the app has to be repaired, undone and promoted as ever. So the grove's newer values and
- * definition are withheld: they stay pending in the store, where later ones replace them, and the app decides as if they had not come.
+ * A wait lasts for days, and meanwhile the app has to be repaired, undone and promoted as ever. So the
+ * grove's newer values and definition are withheld: they stay pending in the store, where later ones replace
+ * them, and the app decides as if they had not come.
  *
  * What must always hold: without an operator, a service that works gets another state only inside its window.
  */
@@ -17,8 +18,8 @@ import {
 } from '../app-phase.ts';
 
 /**
- * `withhold`: the grove's new values wait. `defer`: the app's pending change waits too. `roll-back`: the new version has ended a
- * trial, so the app waits with its last good state.
+ * `withhold`: the grove's new values wait. `defer`: the app's pending change waits too. `roll-back`: the new
+ * version has ended a trial, so the app waits with its last good state.
  */
 export type WindowGate = 'withhold' | 'defer' | 'roll-back';
 
@@ -29,7 +30,10 @@ interface StoredState {
   readonly isHalfDone: boolean;
 }
 
-/** These steps come before anything that touches the service. A settled app names `undo` after one that has succeeded. */
+/**
+ * These steps come before anything that touches the service. A settled app names `undo` after one that has
+ * succeeded.
+ */
 const harmlessSteps: readonly AppFacts['failedStep'][] = ['prepare', 'link', 'render', 'check', 'undo'];
 
 // g[impl window.waits] g[impl window.never-waits]
@@ -60,8 +64,8 @@ export function isHurried({ isRetryDue }: AppFacts, { ask }: Trigger): boolean {
 
 // g[impl window.told]
 /**
- * Whether a command that has failed under a closed window wants to wait for it. Other commands exit with 75 for a lock or a slow
- * line, and a new machine must not go without its service until the night for that.
+ * Whether a command that has failed under a closed window wants to wait for it. Other commands exit with 75
+ * for a lock or a slow line, and a new machine must not go without its service until the night for that.
  */
 export function putsOff({ definition, hasGoodValues }: AppFacts, failure: AppFailure | null): boolean {
   const failed = failure?.step === 'migrate' ? definition.migrate : definition.on_change;
@@ -69,7 +73,10 @@ export function putsOff({ definition, hasGoodValues }: AppFacts, failure: AppFai
   return isTemporary(failure) && (hasGoodValues || readsWindow);
 }
 
-/** False while a change is in force without a verdict, and after a failure that may have left the service broken. */
+/**
+ * False while a change is in force without a verdict, and after a failure that may have left the service
+ * broken.
+ */
 export function hasGoodStateInPlace(app: AppFacts, phase: AppPhase): boolean {
   if ('resumes' in phase) return hasGoodStateInPlace(app, phase.resumes);
   if (phase.is !== 'settled') return phase.is === 'undone';

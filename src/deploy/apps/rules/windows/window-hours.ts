@@ -1,8 +1,8 @@
 /**
  * When a maintenance window is open. `read-hours.ts` makes its hours of a text.
  *
- * A window is open whenever the clock on the site's wall shows one of its times. So an hour that summer time skips does not open, and
- * an hour that comes twice is open twice.
+ * A window is open whenever the clock on the site's wall shows one of its times. So an hour that summer time
+ * skips does not open, and an hour that comes twice is open twice.
  */
 
 /** In minutes. `start` counts from Monday 00:00. */
@@ -23,7 +23,10 @@ export const dayNames = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday',
 export const alwaysOpen: WindowHours = [{ start: 0, length: weekMinutes }];
 
 // g[impl window.clock]
-/** Whether the window is open, and until when that lasts. A window that never closes or never opens stays so for the next 15 days. */
+/**
+ * Whether the window is open, and until when that lasts. A window that never closes or never opens stays so
+ * for the next 15 days.
+ */
 export function windowAt(
   hours: WindowHours,
   nowMs: number,

@@ -33,10 +33,16 @@ export function appsWithClosedWindow(
   );
 }
 
-/** When the window `never` opens. A freeze is reported as a closed window with this date, so that earlier releases read it too. */
+/**
+ * When the window `never` opens. A freeze is reported as a closed window with this date, so that earlier
+ * releases read it too.
+ */
 export const neverOpens = '9999-12-31T23:59:59+00:00';
 
-/** Whether a change of these params would wait for a window that is set to `never`, and leaves that window as it is. */
+/**
+ * Whether a change of these params would wait for a window that is set to `never`, and leaves that window as
+ * it is.
+ */
 export function isFrozen(report: Report | undefined, names: readonly string[]): boolean {
   return appsWithClosedWindow(report, names).some(
     ({ window }) => window?.opensAt === neverOpens && !names.includes(window.param),
@@ -86,7 +92,10 @@ export function windowWaits(members: readonly WaitingMember[]): readonly WindowW
 
 const commandsMax = 10;
 
-/** The narrowest commands that skip these waits. Other hours would also let every other app with that window change. */
+/**
+ * The narrowest commands that skip these waits. Other hours would also let every other app with that window
+ * change.
+ */
 export function hurryCommands(waiting: readonly WaitingApp[]): Wording {
   const commands = waiting
     .map(({ app, ...member }) => ctlStep('retry', app, '--on', member))

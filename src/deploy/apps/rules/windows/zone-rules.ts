@@ -1,4 +1,7 @@
-/** The two forms in which the C library knows a time zone: a TZif file (RFC 8536), and a POSIX rule such as `CET-1CEST,M3.5.0,M10.5.0/3`. */
+/**
+ * The two forms in which the C library knows a time zone: a TZif file (RFC 8536), and a POSIX rule such as
+ * `CET-1CEST,M3.5.0,M10.5.0/3`.
+ */
 import { modulo, type UtcOffset } from './window-hours.ts';
 
 const hourMs = 3_600_000;
@@ -10,7 +13,8 @@ const typeBytes = 6;
 export function readZoneFile(bytes: Uint8Array): UtcOffset | null {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const first = readBlock(view, 0, 4);
-  // From version 2 on, a block with 64-bit times follows, and then a rule for the time after its last transition.
+  // From version 2 on, a block with 64-bit times follows, and then a rule for the time after its last
+  // transition.
   const block = first !== null && bytes[4] !== 0 ? readBlock(view, first.end, 8) : first;
   if (block === null) return null;
   const { transitions, offsetsMs, end } = block;
@@ -52,7 +56,10 @@ const time = String.raw`[+-]?\d{1,3}(?::\d\d?){0,2}`;
 const change = String.raw`(?:M\d\d?\.[1-5]\.[0-6]|J?\d{1,3})(?:/${time})?`;
 const rulePattern = new RegExp(`^${name}(${time})(?:(${name})(${time})?(?:,(${change}),(${change}))?)?$`);
 
-/** Null for a text that is no rule. Its offsets count westwards. Summer time without dates has those of the USA. */
+/**
+ * Null for a text that is no rule. Its offsets count westwards. Summer time without dates has those of the
+ * USA.
+ */
 export function readZoneRule(rule: string): UtcOffset | null {
   const [, standard, summerName, summer, begins = 'M3.2.0', ends = 'M11.1.0'] = rulePattern.exec(rule) ?? [];
   if (standard === undefined) return null;
@@ -68,7 +75,10 @@ export function readZoneRule(rule: string): UtcOffset | null {
   };
 }
 
-/** The local time of a change. `M3.5.0` is the last Sunday of March, `J60` is always 1 March, and a bare number counts days from 0. */
+/**
+ * The local time of a change. `M3.5.0` is the last Sunday of March, `J60` is always 1 March, and a bare
+ * number counts days from 0.
+ */
 function changeMs(text: string, year: number): number {
   const [date = '', at = '2'] = text.split('/');
   const [number = 0, week = 1, weekday = 0] = date.replace(/^[JM]/, '').split('.').map(Number);

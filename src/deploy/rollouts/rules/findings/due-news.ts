@@ -1,14 +1,16 @@
 /**
  * Decides which findings are due to be told.
  *
- * The notifier stores the findings that it has told. At each look it compares them with the present findings, and times each
- * difference: a new finding, or a told finding that has ended. A difference that has lasted the grace time is news.
+ * The notifier stores the findings that it has told. At each look it compares them with the present findings,
+ * and times each difference: a new finding, or a told finding that has ended. A difference that has lasted
+ * the grace time is news.
  *
- * Before the alarm, the timer counts down during a recovery and is not reset. So a short restart gives no alarm, but a service that is
- * down most of the time does. After the alarm, a new failure resets the timer of the all-clear, so a flapping service gives one alarm.
+ * Before the alarm, the timer counts down during a recovery and is not reset. So a short restart gives no
+ * alarm, but a service that is down most of the time does. After the alarm, a new failure resets the timer of
+ * the all-clear, so a flapping service gives one alarm.
  *
- * What must always hold: news is noted as delivered only when the receiver has accepted it. So no message waits in a queue, and each try
- * has the findings of the last look.
+ * What must always hold: news is noted as delivered only when the receiver has accepted it. So no message
+ * waits in a queue, and each try has the findings of the last look.
  */
 import { groupedBy } from '../../../../node/protocol/index.ts';
 import {
@@ -22,7 +24,10 @@ import {
   trialKey,
 } from './find-troubles.ts';
 
-/** More than one report can name. A member that keeps reporting new names loses its oldest findings, without an all-clear. */
+/**
+ * More than one report can name. A member that keeps reporting new names loses its oldest findings, without
+ * an all-clear.
+ */
 const toldOfPlaceMax = 128;
 
 /** The part of a notifier's memory that survives a restart. */
@@ -65,7 +70,10 @@ export function notesFromStore({ told, alsoTold, ...notes }: NotifierNotes): Not
   return { ...notes, told: { ...alsoTold, ...told } };
 }
 
-/** A node that stops leading no longer sees the members, the trials and the problems of the whole grove. That is no all-clear. */
+/**
+ * A node that stops leading no longer sees the members, the trials and the problems of the whole grove. That
+ * is no all-clear.
+ */
 export function notesAfterLook(notes: NotifierNotes, { leads, findings, goodbyes }: Survey): NotifierNotes {
   const told = Object.entries(notes.told).flatMap(([key, { apps, ...subject }]): [string, Subject][] => {
     const isOfGrove = subject.kind !== 'problem' || (findings.get(key) ?? subject).isOfGrove === true;
@@ -83,7 +91,10 @@ export function notesAfterLook(notes: NotifierNotes, { leads, findings, goodbyes
   };
 }
 
-/** `elapsedMs` is the time since the previous look. A finding's timer pauses while the node is unsure of that finding. */
+/**
+ * `elapsedMs` is the time since the previous look. A finding's timer pauses while the node is unsure of that
+ * finding.
+ */
 export function differencesAfterLook(
   before: Differences,
   told: Told,
@@ -115,7 +126,8 @@ export function dueNews(
   const open = [...differences].filter(
     ([key]) => findings.has(key) !== key in told && !isUnsure(key) && !ended.has(key),
   );
-  // The same news of several places goes out together: the first waits for the others, for at most one more grace time.
+  // The same news of several places goes out together: the first waits for the others, for at most one more
+  // grace time.
   const alike = groupedBy(open, ([key]) => `${key in told} ${key.slice(placeInKey(key).length).trim()}`);
   const due = new Set(
     [...alike.values()].flatMap((all) => {
@@ -134,7 +146,9 @@ export function dueNews(
   return isEmpty ? null : { greets: !hasGreeted, alarms, allClears, aborted };
 }
 
-/** After the receiver has accepted the news. An abort also ends the pause of its trial, without an all-clear. */
+/**
+ * After the receiver has accepted the news. An abort also ends the pause of its trial, without an all-clear.
+ */
 export function notesAfterTelling(notes: NotifierNotes, { alarms, allClears, aborted }: News): NotifierNotes {
   // A member's problem takes the place of the finding that release 0.12.0 had for the whole member.
   const replaced = [...alarms.keys()].flatMap((key) => {

@@ -1,9 +1,10 @@
 /**
- * Turns the verdicts of `rollout` and the problems of `status` into findings: the things that a notifier tells people about.
- * It judges nobody anew. It only leaves out what belongs to an ordinary day, and says where the node cannot know.
+ * Turns the verdicts of `rollout` and the problems of `status` into findings: the things that a notifier
+ * tells people about. It judges nobody anew. It only leaves out what belongs to an ordinary day, and says
+ * where the node cannot know.
  *
- * What must always hold: each trouble has a finding of its own, so that no trouble hides another. A finding is about a member that is
- * away, one app or one problem on one machine, a trial, or the leader's silence.
+ * What must always hold: each trouble has a finding of its own, so that no trouble hides another. A finding
+ * is about a member that is away, one app or one problem on one machine, a trial, or the leader's silence.
  */
 import {
   type AppTrouble,
@@ -38,7 +39,10 @@ export interface Subject {
 }
 
 export interface Finding extends Subject {
-  /** The alarm shows this text instead of `what`. It quotes no output, and no message but a program's refusal and that of `certificate-ends`. */
+  /**
+   * The alarm shows this text instead of `what`. It quotes no output, and no message but a program's refusal
+   * and that of `certificate-ends`.
+   */
   readonly detail?: string;
 }
 
@@ -74,7 +78,10 @@ export interface Survey {
 /** A key in `unsure` with an empty name stands for all apps, or all problems, of its place. */
 type Sheet = { readonly findings: Map<string, Finding>; readonly unsure: Set<string> };
 
-/** The key of the finding "member is away", and the prefix of the member's other keys. It is short because thousands may be stored. */
+/**
+ * The key of the finding "member is away", and the prefix of the member's other keys. It is short because
+ * thousands may be stored.
+ */
 const memberKey = ({ fp }: JudgedMember) => `member ${fp.slice(0, 16)}`;
 export const trialKey = (id: number) => `trial ${id}`;
 const leaderKey = 'leader';
@@ -85,16 +92,23 @@ export const placeInKey = (key: string) => /^member \S+/.exec(key)?.[0] ?? '';
 
 const isAway = ({ verdict: { state } }: JudgedMember) => state === 'off' || state === 'silent';
 const isStranger = ({ verdict: { state } }: JudgedMember) => state === 'invited' || state === 'unknown';
-/** Release 0.12.0 had one finding for a whole member, and did not store whether the member was away or had a problem. */
+/**
+ * Release 0.12.0 had one finding for a whole member, and did not store whether the member was away or had a
+ * problem.
+ */
 export const isOfWholeMember = (told?: Subject) => told?.kind === 'member' && told.state === undefined;
 
-/** Maps the cause of a verdict to the problem with the same meaning. Any other cause is named by its own code. */
+/**
+ * Maps the cause of a verdict to the problem with the same meaning. Any other cause is named by its own code.
+ */
 const problemOfCause: { readonly [Cause in VerdictCause]?: ProblemCode } = {
   'lost-data': 'store-healed',
   'no-signers': 'app-no-signers',
 };
 
-/** `earlier`: what was told, and the goodbyes of the last look, which the node's reports forget at a restart. */
+/**
+ * `earlier`: what was told, and the goodbyes of the last look, which the node's reports forget at a restart.
+ */
 export function findTroubles(
   view: NodeView,
   earlier: { readonly told: Told; readonly goodbyes: readonly string[] },
@@ -165,7 +179,10 @@ function blind({ unsure }: Sheet, place: string): Set<string> {
   return unsure.add(findingKey(place, 'app')).add(findingKey(place, 'problem'));
 }
 
-/** A leader's `status` also lists problems of other members. Skip them here: `addPresent` adds them for each member. */
+/**
+ * A leader's `status` also lists problems of other members. Skip them here: `addPresent` adds them for each
+ * member.
+ */
 function addOwn(sheet: Sheet, view: NodeView, others: readonly JudgedMember[], told: Told): void {
   const { leads, ownFingerprint, members } = view;
   const own = members.find(({ fp }) => fp === ownFingerprint)?.evidence.heard?.report;
@@ -175,7 +192,8 @@ function addOwn(sheet: Sheet, view: NodeView, others: readonly JudgedMember[], t
     const isOfOthers = fingerprints
       ? leads && !fingerprints.includes(ownFingerprint)
       : reported.has(code) && !own?.problems.includes(code);
-    // Release 0.12.0 told such a problem as the leader's. Its all-clear still waits for the last member that has the problem.
+    // Release 0.12.0 told such a problem as the leader's. Its all-clear still waits for the last member that
+    // has the problem.
     const key = findingKey('', 'problem', code);
     if (isOfOthers && (fingerprints || told[key]?.isOfGrove)) sheet.unsure.add(key);
     if (isOfOthers || problems.has(code) || (code === 'no-links' && leads && others.every(isStranger)))
@@ -193,7 +211,10 @@ function addOwn(sheet: Sheet, view: NodeView, others: readonly JudgedMember[], t
   });
 }
 
-/** `seenHere`: the problems that the leader's own `status` has about the member. Returns whether the member has a problem. */
+/**
+ * `seenHere`: the problems that the leader's own `status` has about the member. Returns whether the member
+ * has a problem.
+ */
 function addPresent(
   sheet: Sheet,
   member: JudgedMember,
@@ -224,8 +245,9 @@ function addPresent(
 }
 
 /**
- * Adds a finding for each app that fails, and for each problem that belongs to no app. Returns whether it added a problem.
- * `problems` is by code. `subjectOf` gets the title of an app's problem, and the member's state if that is not `failing`.
+ * Adds a finding for each app that fails, and for each problem that belongs to no app. Returns whether it
+ * added a problem. `problems` is by code. `subjectOf` gets the title of an app's problem, and the member's
+ * state if that is not `failing`.
  */
 function addMachine(
   sheet: Sheet,
@@ -247,7 +269,8 @@ function addMachine(
       const subject = subjectOf(problemTable['config-refused'].title);
       findings.set(key, { ...subject, what: app, detail: refusalWords(trouble, refusalOf(app)) });
     }
-    // A held app can fail too. But an edited file is no failure, because operators hold an app to edit its files.
+    // A held app can fail too. But an edited file is no failure, because operators hold an app to edit its
+    // files.
     const isExcused = code === 'file-differs' && held.includes(app);
     if (entry?.memberIs !== 'failing' || isExcused || findings.has(key)) continue;
     const subject = subjectOf(entry.title);
@@ -261,7 +284,8 @@ function addMachine(
     const what = subject.kind === 'member' ? `the hold of ${app}` : app;
     findings.set(findingKey(place, 'problem', `hold:${app}`), { ...subject, what, detail: app });
   }
-  // An app that is changing has proved nothing yet, and a hold stops its checks. A trouble without an app's name makes all apps unsure.
+  // An app that is changing has proved nothing yet, and a hold stops its checks. A trouble without an app's
+  // name makes all apps unsure.
   for (const one of report ? troublesOf(report) : [])
     if (one.code === 'on-hold' || meaningOf(one).outcome === 'busy')
       unsure.add(findingKey(place, 'app', one.app));

@@ -1,4 +1,7 @@
-/** Puts a notifier's news into one message for a chat or a phone. The text leaves the grove, and members choose parts of it. */
+/**
+ * Puts a notifier's news into one message for a chat or a phone. The text leaves the grove, and members
+ * choose parts of it.
+ */
 import { groupedBy, printable, someOf, utf8Length } from '../../../../node/protocol/index.ts';
 import type { AbortedTrial, AllClear, News } from './due-news.ts';
 import type { Finding, Subject } from './find-troubles.ts';
@@ -43,7 +46,10 @@ function fits(message: string): boolean {
   return message.length <= messageCharactersMax && utf8Length(JSON.stringify(message)) <= messageBytesMax;
 }
 
-/** Members come last, because their lines may be more than a message holds. A hub that is off comes before the sites that it cuts off. */
+/**
+ * Members come last, because their lines may be more than a message holds. A hub that is off comes before the
+ * sites that it cuts off.
+ */
 function rankOf({ kind, state = '' }: Finding): number {
   if (kind !== 'member') return 0;
   return { off: 1, silent: 1, 'cut off': 2 }[state] ?? 3;
@@ -85,8 +91,9 @@ const allClearText: Words<AllClear> = ({ kind, name, state, what, isRemoved }, w
 };
 
 /**
- * Chats make mentions of `@name` and `<!channel>`, and links of `<URL|text>` and `[text](URL)`. Some also decode `&#64;`. Their
- * escapes differ, so each of these characters becomes its full-width twin, which looks alike and means nothing to any of them.
+ * Chats make mentions of `@name` and `<!channel>`, and links of `<URL|text>` and `[text](URL)`. Some also
+ * decode `&#64;`. Their escapes differ, so each of these characters becomes its full-width twin, which looks
+ * alike and means nothing to any of them.
  */
 function harmless(text: string): string {
   const fullWidthOffset = 0xfee0;
