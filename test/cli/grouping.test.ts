@@ -1,8 +1,8 @@
 /** Problems and members that look alike, and that a terminal must not print as one. */
 import { expect, it } from 'vitest';
 import { showProblems } from '../../src/cli/commands/grove-text.ts';
-import { showSentences } from '../../src/cli/commands/rollout.ts';
 import { createOutput, type Output } from '../../src/cli/output.ts';
+import { showSentences } from '../../src/cli/rollouts/rollout-sentences.ts';
 import { describeMember } from '../../src/deploy/operate/words/member-words.ts';
 import { problemOf } from '../../src/node/protocol/index.ts';
 

@@ -11,9 +11,9 @@ import {
 import type { CommandContext } from '../context.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { count, safe, showTable } from '../output.ts';
+import { addWaitOptions, finishPublish } from '../rollouts/finish-publish.ts';
 import type { WaitOptions } from '../rollouts/rollout-watch.ts';
 import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
-import { addWaitOptions, finishPublish } from './rollout.ts';
 
 const range = `from ${formatCapacity(payloadBytesLeaderMax)} to ${formatCapacity(capacityBytesMax)}`;
 

@@ -5,9 +5,9 @@ import type { PublishedAnswer } from '../answer-types.ts';
 import type { CommandContext } from '../context.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { count, labelList, labelsOf, safe, shownAsJson } from '../output.ts';
+import { addWaitOptions, finishChange } from '../rollouts/finish-publish.ts';
 import type { WaitOptions } from '../rollouts/rollout-watch.ts';
 import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from './grove.ts';
-import { addWaitOptions, finishChange } from './rollout.ts';
 
 export function addGroupCommands(grove: CtlCommand, run: Run): void {
   const group = grove.command('group').description('groups of members, which can have their own values');

@@ -15,8 +15,8 @@ import { type Output, safeSentence, showNotes } from '../output.ts';
 import { addPublishOptions, type PublishOptions } from '../publish-options.ts';
 import { goBack } from '../releases/going-back.ts';
 import { withReleaseOutcome } from '../releases/release-outcome.ts';
+import { finishChange } from '../rollouts/finish-publish.ts';
 import { levelOption } from './params.ts';
-import { finishChange } from './rollout.ts';
 
 interface RollbackOptions extends PublishOptions {
   readonly to?: number | string;

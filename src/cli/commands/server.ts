@@ -7,9 +7,9 @@ import type { CommandContext } from '../context.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { dataDirectoryOf, ownKeyFingerprint } from '../local-files.ts';
 import { safe, safeSentence, showFields, shownAsJson, showTable, showWarnings } from '../output.ts';
+import { showSentences } from '../rollouts/rollout-sentences.ts';
 import { wholeNumber } from './grove.ts';
 import { groveSummary, showProblems } from './grove-text.ts';
-import { showSentences } from './rollout.ts';
 
 export function addServerCommands(program: CtlCommand, run: Run): void {
   program.command('ping').description('check that the node answers').examples('').action(run(ping));

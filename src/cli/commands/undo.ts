@@ -13,9 +13,9 @@ import { type CtlCommand, collect, type Run } from '../help.ts';
 import { count, type Output, safe, showNotes, shownAsJson, showWarnings } from '../output.ts';
 import { addPublishOptions, type PublishOptions } from '../publish-options.ts';
 import { goBack } from '../releases/going-back.ts';
+import { finishChange, finishShown } from '../rollouts/finish-publish.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { wholeNumber } from './grove.ts';
-import { finishChange, finishShown } from './rollout.ts';
 
 function advisingRollback<Version>(parse: (text: string) => Version): (text: string) => Version {
   return (text) => {

@@ -3,10 +3,11 @@
  * itself.
  */
 
+export { addAppSigners } from './add-signers.ts';
 export { type Answer, performOn, portOf } from './calls.ts';
 export { Helper } from './helper.ts';
 export { createHelperClient, helperAnswers } from './helper-client.ts';
-export { addAppSigners, type Installation, installApp, installProblem, uninstallApp } from './install-app.ts';
+export { type Installation, installApp, installProblem, uninstallApp } from './install-app.ts';
 export { type InstalledApps, InstalledAppsReader, systemAppsDirectory } from './installed-apps.ts';
 export { isSetAside, SignedApps } from './signed-apps.ts';
 export { UserChanges } from './user-changes.ts';

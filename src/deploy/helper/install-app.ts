@@ -1,41 +1,24 @@
 /**
- * What `seedling-ctl` does as root: puts a system app into the directory that the helper reads, takes it out,
- * and writes the keys of `apps trust` into root's list of signers.
+ * What `seedling-ctl` does as root for a system app: it puts the app into the directory that the helper
+ * reads, or takes it out.
  */
-import {
-  chmodSync,
-  chownSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmdirSync,
-  rmSync,
-  statSync,
-} from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
-import { listsKey, parseAppSigners, type SignerList, signedAppNamespace } from '../../node/protocol/index.ts';
+import { chownSync, existsSync, readdirSync, readFileSync, rmdirSync, rmSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import {
   fileReason,
   hashOf,
-  isRoot,
   readBytes,
   readTextFile,
-  replaceFileDurably,
   syncDirectory,
   withSafePath,
 } from '../../support/files/index.ts';
-import {
-  appSignersBytesMax,
-  type Environment,
-  parseDefinitionFile,
-  rewriteTemplateFiles,
-} from '../apps/index.ts';
+import { type Environment, parseDefinitionFile, rewriteTemplateFiles } from '../apps/index.ts';
 import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from '../apps/rules/index.ts';
 import { ownUsers } from './accounts.ts';
 import { helperDirectoryDefault } from './helper.ts';
 import { InstalledAppsReader, systemAppsDirectory } from './installed-apps.ts';
 import { NotedOwners, ownersIn } from './noted-owners.ts';
+import { makePublicDirectory, writeWithMode } from './public-files.ts';
 import { pathProblem } from './trusted-paths.ts';
 import { judgeSystemApp } from './user-changes.ts';
 
@@ -84,7 +67,7 @@ export function installApp(
     const text = rewriteTemplateFiles(source.text, (template) =>
       copyTemplate(template, templatesOf(directory, definition.name), account.gid),
     );
-    write(path, Buffer.from(text), isPrivate ? 0o600 : 0o644);
+    writeWithMode(path, Buffer.from(text), isPrivate ? 0o600 : 0o644);
     return { ...installation, text };
   } catch (error) {
     installation.revert();
@@ -125,7 +108,7 @@ function pending(directory: string, app: string, path: string): Installation {
   const keep = () => deleteUnusedTemplates(directory, app);
   const revert = () => {
     if (before === null) rmSync(path, { force: true });
-    else write(path, before.bytes, before.mode);
+    else writeWithMode(path, before.bytes, before.mode);
     keep();
   };
   return { path, keep, revert };
@@ -160,7 +143,7 @@ function copyTemplate(source: string, directory: string, gid: number): string {
   if (existsSync(path) && readFileSync(path).equals(bytes)) return path;
   makePublicDirectory(directory);
   const isPrivate = (statSync(source).mode & 0o004) === 0;
-  write(path, bytes, isPrivate ? 0o640 : 0o644);
+  writeWithMode(path, bytes, isPrivate ? 0o640 : 0o644);
   if (isPrivate) chownSync(path, -1, gid);
   return path;
 }
@@ -174,48 +157,4 @@ function deleteUnusedTemplates(directory: string, app: string): void {
   const copies = readdirSync(templates).filter((name) => /^[0-9a-f]{12}-/.test(name));
   for (const name of copies) if (!used.includes(join(templates, name))) rmSync(join(templates, name));
   if (readdirSync(templates).length === 0) rmdirSync(templates);
-}
-
-/** Whatever the umask of the person is. */
-function makePublicDirectory(path: string): void {
-  if (existsSync(path)) return;
-  makePublicDirectory(dirname(path));
-  mkdirSync(path);
-  chmodSync(path, 0o755);
-}
-
-function write(path: string, bytes: Buffer, mode: number): void {
-  replaceFileDurably(path, bytes, mode);
-  chmodSync(path, mode);
-}
-
-/**
- * A list with a higher serial number replaces the file, so that a retired key goes. Other keys are added to
- * its lines. Throws an `Error` with advice for the operator.
- */
-export function addAppSigners(path: string, given: SignerList): void {
-  const text = existsSync(path) ? readTextFile(path, appSignersBytesMax).replace(/(?<=[^\n])$/, '\n') : '';
-  const present = parseAppSigners(text);
-  const unsafe = pathProblem(resolve(path), ownUsers());
-  if (unsafe !== null) throw new Error(unsafe);
-  if (given.serial > 0 && given.serial < present.serial)
-    throw new Error(
-      `this list has a lower serial number (${given.serial}) than ${path} (${present.serial}), and may have a retired key: take the newest list from git`,
-    );
-  const isNewer = given.serial > present.serial;
-  const added = given.keys.filter(({ fingerprint }) => isNewer || !listsKey(present, fingerprint));
-  if (added.length === 0) return;
-  // OpenSSH's form begins each line with a name.
-  const lines = added.map(({ name = signedAppNamespace, key }) => `${name} ${key}\n`);
-  const bytes = Buffer.from((isNewer ? `# serial ${given.serial}\n` : text) + lines.join(''));
-  if (bytes.length > appSignersBytesMax)
-    throw new Error(`${path} would be longer than ${appSignersBytesMax} bytes: remove keys from it`);
-  try {
-    makePublicDirectory(dirname(path));
-    write(path, bytes, 0o644);
-  } catch (cause) {
-    throw new Error(`${path} cannot be written: ${isRoot() ? fileReason(cause) : 'run this with sudo'}`, {
-      cause,
-    });
-  }
 }

@@ -1,7 +1,4 @@
-/**
- * Actions of a plan around a lost hub, or a lost or stolen leader: a new grove, joining it, and what a thief
- * signs.
- */
+/** Actions of a plan around a lost or stolen leader: a new grove, joining it, and what a thief signs. */
 import * as z from 'zod';
 import { foundingWork, type GroveSystem, joinInstead } from '../../../actors/index.ts';
 import { atOnce, formatTimestamp, paramRows, payloadView, signPayload } from '../../node/protocol/index.ts';
@@ -9,7 +6,7 @@ import { pinOf, type SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 import { type Fields, node, ofNode } from './step-kind.ts';
 
-const actor = { kind: 'simulation', id: 'operator', display: 'operator' };
+export const simulatedOperator = { kind: 'simulation', id: 'operator', display: 'operator' };
 
 export const rescueSteps = [
   /**
@@ -17,7 +14,9 @@ export const rescueSteps = [
    */
   ofRunningNode('found-again', {}, ({ node, system, requestId }) => {
     const answer = node.answered(requestId, 'found-again');
-    atOnce(foundingWork(system, node.store, { requestId, actor, keepsLeader: false }, answer));
+    atOnce(
+      foundingWork(system, node.store, { requestId, actor: simulatedOperator, keepsLeader: false }, answer),
+    );
   }),
   /** The node joins the newest grove in place of its own. `fails`: with a wrong leader in the invite. */
   ofRunningNode('join-instead', { fails: z.boolean().optional() }, (running, { fails }, world) => {
@@ -32,7 +31,7 @@ export const rescueSteps = [
     const through = node === leader ? world.node((node.number + 1) % world.nodes.length) : leader;
     const targets = [{ address: through.address, fingerprint: through.fingerprint }];
     const answer = node.answered(requestId, 'join-instead');
-    joinInstead(system, { type: 'join', requestId, actor, targets, pin }, answer);
+    joinInstead(system, { type: 'join', requestId, actor: simulatedOperator, targets, pin }, answer);
   }),
   /** The node, which has a leader's key, invites `accomplice` if need be and names it as a standby. */
   ofRunningNode('name-accomplice', { accomplice: node }, ({ node }, fields, world) => {
@@ -90,36 +89,4 @@ function signUnknown(world: World, node: SimulatedNode): void {
     ...{ receivedAt: formatTimestamp(nowMs), revokesUs: false, replacesSameSeq: false },
   });
   node.start();
-}
-
-/** Actions of a plan with which another machine takes the place of a hub. */
-export const hubSteps = [
-  /** Both processes die, and each machine gets the address of the other. */
-  ofNode('swap-addresses', { with: node }, (node, fields, world) => {
-    const other = world.nodes[fields.with];
-    if (other === undefined) return;
-    node.crash();
-    other.crash();
-    [node.address, other.address] = [other.address, node.address];
-  }),
-  /** The node, which is invited, joins by the leader's dial, as after `grove invite --at`. */
-  ofNode('join-dialled', {}, (node, _fields, world) => joinDialled(node, world)),
-];
-
-function joinDialled(node: SimulatedNode, world: World): void {
-  const { leader, groveId } = world;
-  const requestId = `${node.name}.join-dialled.${world.random.uint32()}`;
-  const towards = ({ address, fingerprint }: typeof node) => ({
-    requestId,
-    actor,
-    targets: [{ address, fingerprint }],
-  });
-  node.process?.system.ask(
-    { type: 'join', ...towards(leader), pin: pinOf(leader.signer, groveId), leaderDials: true },
-    node.answered(requestId, 'join-dialled'),
-  );
-  leader.process?.system.ask(
-    { type: 'addresses.learn', ...towards(node) },
-    leader.answered(requestId, 'join-dialled'),
-  );
 }

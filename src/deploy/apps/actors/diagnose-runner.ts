@@ -3,7 +3,6 @@
  * to the caller alone, and is never stored.
  */
 
-import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import type { Inbox } from '../../../../actors/inbox.ts';
 import { orWarning } from '../../../../actors/store-failure.ts';
 import {
@@ -14,26 +13,19 @@ import {
   diagnosisBytesMax,
   hideForms,
   hideSecrets,
-  isParamKind,
-  isSecretKind,
   nodeItself,
   secretForms,
   secretLineCharactersMin,
   utf8Length,
   withFailedRun,
 } from '../../../node/protocol/index.ts';
-import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow, ChangeOutcome, RunningTask } from '../../ports.ts';
-import { type AppDefinition, type AppValues, appValueProblem, hiddenTail } from '../rules/index.ts';
+import { type AppValues, appValueProblem, hiddenTail } from '../rules/index.ts';
 import { failedOutputs } from './app-list.ts';
-import { isSecret, knownSecrets, lostSecret, openSecrets, readApp } from './app-values.ts';
-import { groveValueOf } from './grove-value.ts';
+import { knownSecrets, lostSecret, readApp } from './app-values.ts';
 import { runningValues } from './last-good.ts';
+import { type DiagnoseNeeds, memberSecrets } from './member-secrets.ts';
 
-export type DiagnoseNeeds = {
-  readonly log: GroveLog;
-  readonly ports: Pick<DeployPorts, 'store' | 'secrets' | 'changes' | 'clock' | 'signer' | 'host'>;
-};
 type Done = (result: DiagnosisResult) => void;
 
 /** For each app. */
@@ -198,41 +190,4 @@ function valuesOf(needs: DiagnoseNeeds, row: AppRow): AppValues {
       ];
     }),
   );
-}
-
-// g[impl diagnose.hidden]
-/**
- * The secrets that a diagnosis hides: those that this member's apps follow, await or once had. The grove's
- * other secrets stay out, because the marks in the output would let a key that only publishes test guesses at
- * them.
- */
-export function memberSecrets(needs: DiagnoseNeeds): readonly string[] {
-  const { apps } = needs.ports.store;
-  const ofApps = apps.apps().flatMap((row) => {
-    const held = readApp(needs, row);
-    const follows = held.mappings.map(({ appParam, groveParam }) => [appParam, groveParam] as const);
-    return [...knownSecrets(needs, held), ...publishedSecrets(needs, row.definition, follows)];
-  });
-  const ofWaitingDefinitions = apps.assignments
-    .all()
-    .flatMap((one) =>
-      one.is === 'accepted'
-        ? publishedSecrets(needs, one.definition, Object.entries(one.definition.follow ?? {}))
-        : [],
-    );
-  return [...new Set([...ofApps, ...ofWaitingDefinitions, ...openSecrets(needs, apps.formerSecrets())])];
-}
-
-/** The grove's newest values, which an app that is held or waits for its window has not taken. */
-function publishedSecrets(
-  needs: DiagnoseNeeds,
-  definition: AppDefinition,
-  follows: readonly (readonly [appParam: string, groveParam: string])[],
-): readonly string[] {
-  return follows.flatMap(([appParam, groveParam]) => {
-    const row = needs.ports.store.apps.groveParam(groveParam);
-    if (row === null) return [];
-    const isHidden = isSecret(definition, appParam) || (isParamKind(row.kind) && isSecretKind(row.kind));
-    return isHidden ? [groveValueOf(needs, row).value] : [];
-  });
 }

@@ -1,18 +1,9 @@
 /**
- * Which apps come before an app, and how far they are with their own changes. Also the secrets that several
- * apps of a node follow, as a database and its client do. It only reads the store.
+ * Which apps come before an app, and how far they are with their own changes. This file only reads the store.
  */
 import { paramOfApp } from '../../../node/protocol/index.ts';
 import type { AppRow, AppStore } from '../../ports.ts';
-import {
-  type AppDefinition,
-  type HeldApp,
-  isAtRest,
-  isUnderWay,
-  leadsBack,
-  putBackIn,
-} from '../rules/index.ts';
-import { isSecret } from './app-values.ts';
+import { type AppDefinition, isAtRest, isUnderWay, leadsBack, putBackIn } from '../rules/index.ts';
 
 export interface EarlierApps {
   readonly earlier: readonly string[];
@@ -92,18 +83,4 @@ export function hasNeverWorked(apps: AppStore, app: string): boolean {
 export function wantedDefinition(apps: AppStore, app: string): AppDefinition | undefined {
   const assignment = apps.assignments.of(app);
   return assignment?.is === 'accepted' ? assignment.definition : apps.app(app)?.definition;
-}
-
-/** The app's secrets that another app of the node follows too. */
-export function sharedSecrets(apps: AppStore, { definition, mappings }: HeldApp): readonly string[] {
-  return mappings.flatMap(({ appParam, groveParam }) =>
-    isSecret(definition, appParam) && otherFollowers(apps, definition.name, groveParam).length > 0
-      ? [appParam]
-      : [],
-  );
-}
-
-export function otherFollowers(apps: AppStore, app: string, param: string): readonly string[] {
-  if (apps.appsCount() === 1) return [];
-  return apps.mappings().flatMap((one) => (one.groveParam === param && one.app !== app ? [one.app] : []));
 }

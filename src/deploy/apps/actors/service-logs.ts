@@ -11,7 +11,8 @@ import { errorExcerpt, reasonBytesMax } from '../../../node/protocol/index.ts';
 import type { AppRow, ChangeOutcome, RestartNote } from '../../ports.ts';
 import { hiddenEnds, isRepairing } from '../rules/index.ts';
 import { stampOf } from './app-values.ts';
-import { type DiagnoseNeeds, diagnosisInput, memberSecrets } from './diagnose-runner.ts';
+import { diagnosisInput } from './diagnose-runner.ts';
+import { type DiagnoseNeeds, memberSecrets } from './member-secrets.ts';
 
 /** The leader hears of the failure only afterwards. */
 const readTimeoutMs = 3_000;

@@ -17,8 +17,9 @@ import { type CopiesOptions, openCopies } from './copies-directory.ts';
 import { ownCopies } from './copy-file.ts';
 import { openJournal } from './journal-directory.ts';
 import { openLedger } from './ledger-directory.ts';
+import { openPackageNotes } from './packages-directory.ts';
 import { ownFiles } from './replace-file.ts';
-import { openPackageNotes, openSeals } from './state-files.ts';
+import { openSeals } from './seals-directory.ts';
 
 export interface OpenChangesOptions
   extends Omit<AppActionsOptions, 'candidates' | 'filesAt'>,
