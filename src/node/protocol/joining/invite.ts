@@ -7,10 +7,10 @@ import { normalisePeerAddress, parseNamedAddress, peerAddressProblem } from '../
 import type { PeerTarget } from '../dialling/plan-round.ts';
 import { decodeBase64url, encodeBase64url } from '../encoding/base64.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
+import { isFingerprint, isUuid } from '../encoding/ids.ts';
 import { printable } from '../encoding/printable.ts';
 import { isObject, parseStrictJson } from '../encoding/strict-json.ts';
 import { inviteCharactersMax, inviteInvitersMax, inviteNamesMax, pastedCharactersMax } from '../limits.ts';
-import { isFingerprint, isUuid } from '../payload/names.ts';
 import type { Json, JsonObject, Result } from '../types.ts';
 
 export interface Invite {

@@ -15,8 +15,8 @@ import {
 } from '../crypto/signing.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { isHex } from '../encoding/hex.ts';
+import { isFingerprint } from '../encoding/ids.ts';
 import { isObject, parseStrictJson } from '../encoding/strict-json.ts';
-import { isFingerprint } from '../payload/names.ts';
 import type { JsonObject } from '../types.ts';
 
 /** The leader's answer as JSON text, and its signature over that text and the request's hash. */

@@ -10,8 +10,9 @@
  * and the leader learns from the keeper's report that the key has left. A key that has left once is out for
  * good, so no late report can raise the problem again.
  */
+
+import { isFingerprint } from '../encoding/ids.ts';
 import { leaderAndStandbys } from '../payload/member-list.ts';
-import { isFingerprint } from '../payload/names.ts';
 import type { Json, Payload } from '../types.ts';
 
 /**

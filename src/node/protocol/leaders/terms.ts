@@ -29,9 +29,9 @@ import {
 } from '../crypto/signing.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { isHex } from '../encoding/hex.ts';
+import { isFingerprint } from '../encoding/ids.ts';
 import { isCount, isObject, isSeq } from '../encoding/strict-json.ts';
 import { standbysMax, termsMax } from '../limits.ts';
-import { isFingerprint } from '../payload/names.ts';
 import { formatTermChain, type TermChainStep, versionFrom } from '../payload/payload-order.ts';
 import { afterWithoutRetries } from '../payload/retries.ts';
 import type { Json, JsonObject, NextTerm, Result, Succession, Terms, VersionId } from '../types.ts';

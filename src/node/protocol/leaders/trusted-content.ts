@@ -4,7 +4,7 @@
  */
 import { levelsOfMembers } from '../levels/level-members.ts';
 import { mapTrials, withLevels } from '../levels/places.ts';
-import { isParamKind } from '../payload/names.ts';
+import { isParamKind } from '../payload/param-kinds.ts';
 import type { Payload, SecretEntry, Value } from '../types.ts';
 
 // g[impl recovery.unknown-parts]

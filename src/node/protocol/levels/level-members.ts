@@ -1,5 +1,5 @@
 /** What happens to groups, own values and the trial when members join groups, are replaced or are removed. */
-import { isFingerprint } from '../payload/names.ts';
+import { isFingerprint } from '../encoding/ids.ts';
 import type { Group, GroupEdit, Member, Place, Trial, Value } from '../types.ts';
 import { byPlace, type DraftLevels, inPlaceOrder, isSealed, mapTrials, usesLevels } from './places.ts';
 

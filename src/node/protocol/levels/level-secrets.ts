@@ -4,9 +4,9 @@
  */
 
 import { assert } from '../assert.ts';
+import { isFingerprint } from '../encoding/ids.ts';
 import { memoized } from '../memoized.ts';
 import { isListed, leaderAndStandbys } from '../payload/member-list.ts';
-import { isFingerprint } from '../payload/names.ts';
 import {
   type NextGrove,
   type SecretSealer,

@@ -2,6 +2,8 @@
  * The room that a payload takes. Members, their wrapped keys and params share it. A member whose public key
  * is not known yet counts with its wrapped key, so that the key fits when the member is heard.
  */
+
+import { isFingerprint } from '../encoding/ids.ts';
 import { type JsonSize, sizeOf, sizeOfPayload } from '../encoding/json-size.ts';
 import { isObject } from '../encoding/strict-json.ts';
 import { appValues } from '../levels/assigned-apps.ts';
@@ -14,7 +16,6 @@ import { wrappedKeyCharacters } from '../secrets/secret-values.ts';
 import { groveKeyOf, pendingKey, secretsOf } from '../secrets/secrets.ts';
 import type { Json, Payload, Value } from '../types.ts';
 import { leaderAndStandbys } from './member-list.ts';
-import { isFingerprint } from './names.ts';
 import { toJson } from './payload.ts';
 
 /** By how much a wrapped key in quotes is longer than the `null` that stands in its place. */

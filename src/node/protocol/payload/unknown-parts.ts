@@ -12,7 +12,7 @@ import { getOrInsert, memoized } from '../memoized.ts';
 import { readSecrets } from '../secrets/secrets.ts';
 import type { Json, JsonObject } from '../types.ts';
 import { readCapacity } from './capacity.ts';
-import { isParamKind } from './names.ts';
+import { isParamKind } from './param-kinds.ts';
 import { payloadView } from './payload.ts';
 import { readRetries } from './retries.ts';
 

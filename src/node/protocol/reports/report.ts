@@ -9,11 +9,11 @@ import { type PayloadSigner, signatureDomains, signBytes, signedBytes } from '..
 import { utf8Length } from '../encoding/bytes.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { isHex } from '../encoding/hex.ts';
+import { isFingerprint, isUuid } from '../encoding/ids.ts';
 import { isCount, isListOf, isObject } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { reportBytesMax, reportLostMax, reportProblemsMax } from '../limits.ts';
 import { memoized } from '../memoized.ts';
-import { isFingerprint, isUuid } from '../payload/names.ts';
 import type { Json, JsonObject, Report, ReportFacts } from '../types.ts';
 import { chunksOf, withChunks } from './report-attachments.ts';
 import type { OwnDetails } from './report-details.ts';

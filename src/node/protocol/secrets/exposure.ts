@@ -3,12 +3,12 @@
  * standby. Sealing them anew does not help: the member may have written the values down.
  */
 
+import { isFingerprint } from '../encoding/ids.ts';
 import { isNextVersion } from '../leaders/takeover-numbers.ts';
 import { describePlace } from '../levels/level-rules.ts';
 import { allSecrets, levelSecrets } from '../levels/level-secrets.ts';
 import { groupedBy, placeKey } from '../levels/places.ts';
 import { leaderAndStandbys } from '../payload/member-list.ts';
-import { isFingerprint } from '../payload/names.ts';
 import type { Member, Payload, SealedValue, Secret } from '../types.ts';
 import { readersOf } from './secrets.ts';
 

@@ -17,9 +17,10 @@ import {
 } from '../crypto/signing.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { isHex } from '../encoding/hex.ts';
+import { isFingerprint, isUuid } from '../encoding/ids.ts';
 import { printable } from '../encoding/printable.ts';
 import { isCount, isObject, parseStrictJson } from '../encoding/strict-json.ts';
-import { isFingerprint, isName, isUuid } from '../payload/names.ts';
+import { isName } from '../payload/names.ts';
 import { shortOutput } from '../reports/short-output.ts';
 import type { Json, JsonObject, Result } from '../types.ts';
 

@@ -1,6 +1,6 @@
 /** Builds the `hello` message of a node from its stored payload and its wishes for the link. */
 
-import { nilUuid } from '../payload/names.ts';
+import { nilUuid } from '../encoding/ids.ts';
 import type { HelloMessage, PushMode, Role, VersionId, Writable } from '../types.ts';
 import { protocolVersion } from './judge-hello.ts';
 

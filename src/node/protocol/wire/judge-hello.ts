@@ -1,6 +1,6 @@
 /** Judges a peer's hello: whether the link continues. */
 
-import { nilUuid } from '../payload/names.ts';
+import { nilUuid } from '../encoding/ids.ts';
 import { isLater, versionFrom } from '../payload/payload-order.ts';
 import type { AbortReason, HelloMessage } from '../types.ts';
 import { otherReason } from './abort-reasons.ts';

@@ -8,6 +8,7 @@ import { isNamedAddress } from '../dialling/named-address.ts';
 import { joinBytes, utf8Bytes } from '../encoding/bytes.ts';
 import { canonicalBytes, canonicalText, rememberCanonical } from '../encoding/canonical.ts';
 import { isHex } from '../encoding/hex.ts';
+import { isFingerprint, isUuid, nilUuid } from '../encoding/ids.ts';
 import { printable } from '../encoding/printable.ts';
 import {
   isListOf,
@@ -37,7 +38,6 @@ import {
   versionLineBytesMax,
 } from '../limits.ts';
 import { readCapacity } from '../payload/capacity.ts';
-import { isFingerprint, isUuid, nilUuid } from '../payload/names.ts';
 import { parseTermChain } from '../payload/payload-order.ts';
 import { applySplices, patchedPayload, readSplices } from '../payload/payload-patch.ts';
 import { type RosterMessage, readRoster } from '../payload/roster.ts';

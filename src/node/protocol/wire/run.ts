@@ -12,8 +12,8 @@ import {
 } from '../crypto/signing.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { isHex } from '../encoding/hex.ts';
+import { isUuid } from '../encoding/ids.ts';
 import { isCount } from '../encoding/strict-json.ts';
-import { isUuid } from '../payload/names.ts';
 import type { JsonObject } from '../types.ts';
 import { isRoute } from './diagnosis.ts';
 
