@@ -1,5 +1,5 @@
 /** The input and the events of the tree and of the reports. Their logic is in `actors/gossip`. */
-import type { TreeEvent } from '../src/node/protocol/gossip/broadcast-tree.ts';
+import type { TreeEvent } from '../src/node/protocol/gossip/tree-state.ts';
 import type {
   RelayEvent,
   RelayMembership,

@@ -1,6 +1,6 @@
 /** The input and output types of the applier's actors. */
 
-import type { Offer } from '../../src/node/protocol/gossip/broadcast-tree.ts';
+import type { Offer } from '../../src/node/protocol/gossip/tree-state.ts';
 import type { TermsPins } from '../../src/node/protocol/leaders/terms.ts';
 import type { PayloadLimits } from '../../src/node/protocol/limits.ts';
 import type { AbortReason, VersionId, VersionMessage } from '../../src/node/protocol/types.ts';

@@ -8,7 +8,7 @@ import { bindResources } from '../../../actors/per-node.ts';
 import { peerName, treeName } from '../../../machines/actor-of-node.ts';
 import type { SupervisorToTree } from '../../../machines/gossip-events.ts';
 import type { TreeToPeer, TreeToWire } from '../../../machines/peer/peer-events.ts';
-import { type TreeEvent, treeTimes } from '../../../src/node/protocol/gossip/broadcast-tree.ts';
+import { type TreeEvent, treeTimes } from '../../../src/node/protocol/gossip/tree-state.ts';
 import { arrivalBytesMax, arrivalBytesPerSecondMin, closeCodes } from '../../../src/node/protocol/index.ts';
 import { membershipOf } from '../../machines/grove-fixtures.ts';
 import { ManualClock } from '../../machines/manual-clock.ts';

@@ -6,7 +6,7 @@
 import type { EventFrom } from 'xstate';
 import type { Membership } from '../../../machines/events.ts';
 import type { applierMachine } from '../../../machines/index.ts';
-import type { Offer } from '../../../src/node/protocol/gossip/broadcast-tree.ts';
+import type { Offer } from '../../../src/node/protocol/gossip/tree-state.ts';
 import type { VersionId } from '../../../src/node/protocol/types.ts';
 import type { Row } from '../../machines/transition-rows.ts';
 import { demand, type Happening, to } from '../model.ts';

@@ -6,7 +6,7 @@ import { type Holdings, informedLinks, nextHopOf } from '../reports/next-hop.ts'
 import { isLeading } from '../reports/relay-part.ts';
 import type { RelayState } from '../reports/report-relay.ts';
 import type { PushMode } from '../types.ts';
-import { isStaying, sameVersion, type TreeLink, type TreeState } from './broadcast-tree.ts';
+import { isStaying, sameVersion, type TreeLink, type TreeState } from './tree-state.ts';
 
 export interface TreeView {
   /** Of the newest verified version. */

@@ -1,12 +1,8 @@
 /** Random events for the broadcast tree: it never sends to a closed link and never sends a redundant copy. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  handleInTree,
-  type TreeEvent,
-  type TreeOutput,
-  type TreeState,
-} from '../../../../src/node/protocol/gossip/broadcast-tree.ts';
+import { handleInTree } from '../../../../src/node/protocol/gossip/broadcast-tree.ts';
+import type { TreeEvent, TreeOutput, TreeState } from '../../../../src/node/protocol/gossip/tree-state.ts';
 import {
   announcementsAreDue,
   brings,

@@ -5,7 +5,7 @@ import {
   type TreeEvent,
   type TreeState,
   treeTimes,
-} from '../../../../src/node/protocol/gossip/broadcast-tree.ts';
+} from '../../../../src/node/protocol/gossip/tree-state.ts';
 import { announcersMax, refusedPayloadsMax } from '../../../../src/node/protocol/index.ts';
 import {
   announcementsAreDue,

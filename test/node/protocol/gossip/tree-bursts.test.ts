@@ -2,7 +2,7 @@
  * The broadcast tree while payloads follow each other: few announcements, and the repairs that still work.
  */
 import { describe, expect, it } from 'vitest';
-import type { TreeState } from '../../../../src/node/protocol/gossip/broadcast-tree.ts';
+import type { TreeState } from '../../../../src/node/protocol/gossip/tree-state.ts';
 import {
   announcementsAreDue,
   brings,

@@ -3,14 +3,13 @@
  * like a log: `a: hello p5 eager`, `b: p6`, `c: p6 as patch of p5`, `search in 15 ms`.
  */
 
-import {
-  handleInTree,
-  initialTree,
-  type Offer,
-  type TreeEvent,
-  type TreeOutput,
-  type TreeState,
-} from '../../../../src/node/protocol/gossip/broadcast-tree.ts';
+import { handleInTree, initialTree } from '../../../../src/node/protocol/gossip/broadcast-tree.ts';
+import type {
+  Offer,
+  TreeEvent,
+  TreeOutput,
+  TreeState,
+} from '../../../../src/node/protocol/gossip/tree-state.ts';
 import type { HelloMessage, PushMode, VersionId } from '../../../../src/node/protocol/types.ts';
 import type { Claim } from '../../../../src/node/protocol/wire/hello-from.ts';
 
