@@ -1,0 +1,44 @@
+/** The links actor's steps during a join, which uses only one link at a time. */
+import { closeCodes } from '../../src/node/protocol/index.ts';
+import type { LinkAccepted } from '../events.ts';
+import { nothing, sending } from '../step.ts';
+import type { JoinDropped, JoinReached, ToJoin } from '../supervisor/join-events.ts';
+import { greetPeer, turnAway } from './link-steps.ts';
+import { callersOf, type LinkFacts, type LinkStep } from './links-context.ts';
+
+export function greetInviter(context: LinkFacts, event: JoinReached): LinkStep {
+  if (context.join === null) return nothing;
+  const { changes, effects } = greetPeer(context, { ...event, type: 'link.dialled' });
+  return { changes: { ...changes, join: { ...context.join, linkId: event.linkId } }, effects };
+}
+
+// g[impl membership.join-dialled]
+/**
+ * Greets the invite's leader, or a member that a healed node knew, on a link that it dialled, unless the join
+ * has a link.
+ */
+export function admitLeader(context: LinkFacts, event: LinkAccepted): LinkStep {
+  const { join } = context;
+  const { linkId, fingerprint, address } = event;
+  if (join === null || join.linkId !== null || !callersOf(join).includes(fingerprint))
+    return turnAway(context, event);
+  const { changes, effects } = greetPeer(context, event);
+  return {
+    changes: { ...changes, join: { ...join, linkId } },
+    effects: [...effects, { do: 'join', event: { type: 'join.dialled', linkId, address } }],
+  };
+}
+
+export function dropInviter(_context: LinkFacts, { linkId, reason }: JoinDropped): LinkStep {
+  return sending({ do: 'peer', linkId, event: { type: 'peer.close', code: closeCodes.ok, reason } });
+}
+
+// g[impl membership.rejoin]
+/**
+ * The join hears of its own link only. Links of the grove that the node just left may close at the same time.
+ */
+export function tellJoin({ join }: LinkFacts, event: ToJoin): LinkStep {
+  if (join === null || join.linkId !== event.linkId) return nothing;
+  const changes = event.type === 'peer.closed' ? { join: { ...join, linkId: null } } : {};
+  return { changes, effects: [{ do: 'join', event }] };
+}
