@@ -7,7 +7,7 @@
  */
 import type { AnyActorRef, AnyEventObject } from 'xstate';
 import { errorClass, errorText, isError, printable } from '../src/node/protocol/index.ts';
-import { orphansOf } from './actor-of-node.ts';
+import { orphansOf } from './orphans.ts';
 
 /** The fields of the log's line about a failed actor. */
 export type ActorFailure = {

@@ -1,0 +1,32 @@
+/**
+ * Sends an event so that the inspector can show its sender. XState itself knows the sender only when a
+ * statechart uses `sendTo`.
+ */
+import type { AnyActorRef, EventObject, InspectionEvent } from 'xstate';
+
+/**
+ * XState knows the sender of an event only when a statechart sends it with `sendTo`. It calls inspectors
+ * first thing in `send`, so only the last sender has to be remembered.
+ */
+let sending: { readonly sender: AnyActorRef; readonly event: EventObject } | null = null;
+
+/** Sends an event synchronously. Drops the event if the receiver has stopped or is being replaced. */
+export function sendFrom<Event extends EventObject>(
+  sender: AnyActorRef,
+  receiver: AnyActorRef | undefined,
+  event: Event,
+): void {
+  if (receiver?.getSnapshot().status !== 'active') return;
+  sending = { sender, event };
+  receiver.send(event);
+  sending = null;
+}
+
+/**
+ * Adds the sender to the inspection of an event that `sendFrom` is sending. Call it from within the
+ * inspector.
+ */
+export function withSender(inspected: InspectionEvent): InspectionEvent {
+  if (inspected.type !== '@xstate.event' || inspected.event !== sending?.event) return inspected;
+  return inspected.sourceRef === undefined ? { ...inspected, sourceRef: sending.sender } : inspected;
+}
