@@ -11,6 +11,12 @@ export interface Step<Context, Effect> {
 
 export const nothing = { changes: {}, effects: [] } as const;
 
+/** Whether a step changes the context. XState copies the whole context even for an empty change. */
+export function hasChanges(changes: object): boolean {
+  for (const _field in changes) return true;
+  return false;
+}
+
 /** A step without effects. */
 export function changing<Context>(changes: Partial<NoInfer<Context>>): Step<Context, never> {
   return { changes, effects: [] };

@@ -2,9 +2,9 @@
 import { setup } from 'xstate';
 import { type PayloadVerified, publishQueueMax } from '../../src/node/protocol/index.ts';
 import { actorOfNode, toSupervisor, treeName } from '../actor-of-node.ts';
-import { expectType } from '../changes.ts';
 import { publisherDelays } from '../delays.ts';
 import type { PublisherToSupervisor } from '../events.ts';
+import { expectType } from '../expect-type.ts';
 import { interpreter } from '../interpreter.ts';
 import { changing } from '../step.ts';
 import { unprovidedAction } from '../unprovided.ts';

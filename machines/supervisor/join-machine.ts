@@ -7,10 +7,10 @@ import { assign, enqueueActions, or, sendTo, setup, stateIn } from 'xstate';
 import { joinRetriesMax } from '../../src/node/protocol/index.ts';
 import type { Refusal } from '../../src/node/protocol/types.ts';
 import { toLinksActor } from '../actor-of-node.ts';
-import { expectType } from '../changes.ts';
 import { joinDelays } from '../delays.ts';
 import { type DialAttemptOutput, dialAttemptMachine } from '../dial/dial-attempt-machine.ts';
 import type { JoinRequest } from '../events.ts';
+import { expectType } from '../expect-type.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import type { ArrivalInput, JoinDropped, JoinReached, LinkReceiving, ToJoin } from './join-events.ts';
 import {

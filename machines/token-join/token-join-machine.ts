@@ -9,8 +9,8 @@
 
 import { setup } from 'xstate';
 import { backOffMs } from '../../src/node/protocol/index.ts';
-import { expectType } from '../changes.ts';
 import { tokenJoinDelays } from '../delays.ts';
+import { expectType } from '../expect-type.ts';
 import { unprovidedAction, unprovidedActor } from '../unprovided.ts';
 
 export interface TokenJoinContext {

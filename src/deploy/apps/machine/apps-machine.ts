@@ -6,8 +6,8 @@
 
 import { type AnyActorRef, setup } from 'xstate';
 import { toSupervisor } from '../../../../machines/actor-of-node.ts';
-import { expectType } from '../../../../machines/changes.ts';
 import type { ChildHappened, ChildNews, ChildSettled } from '../../../../machines/child-events.ts';
+import { expectType } from '../../../../machines/expect-type.ts';
 import { stopChild, withoutLog } from '../../../../machines/failed-child.ts';
 import { unprovidedActor } from '../../../../machines/unprovided.ts';
 import { appOfParam, type Refusal, refusalOf } from '../../../node/protocol/index.ts';

@@ -5,7 +5,7 @@
  * actor undoes nothing: it reports results to the app.
  */
 import { setup } from 'xstate';
-import { expectType } from '../../../../machines/changes.ts';
+import { expectType } from '../../../../machines/expect-type.ts';
 import { unprovidedActor } from '../../../../machines/unprovided.ts';
 import { appDelays } from './app-delays.ts';
 import type {

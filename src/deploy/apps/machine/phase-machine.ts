@@ -12,7 +12,7 @@
  * stored, and fails the actor.
  */
 import { type AnyMachineSnapshot, setup, transition } from 'xstate';
-import { expectType } from '../../../../machines/changes.ts';
+import { expectType } from '../../../../machines/expect-type.ts';
 import { stopChild, withoutLog } from '../../../../machines/failed-child.ts';
 import { unprovidedAction, unprovidedActor } from '../../../../machines/unprovided.ts';
 import type { AppPhase, PhaseEvent } from '../rules/index.ts';

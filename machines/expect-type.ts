@@ -1,10 +1,4 @@
-/** Helpers of all machines: whether a step has changes, and which type an event has. */
-
-/** Whether a step changes the context. XState copies the whole context even for an empty change. */
-export function hasChanges(changes: object): boolean {
-  for (const _field in changes) return true;
-  return false;
-}
+/** Narrows an event to the type that an action or a guard was written for. */
 
 /**
  * The event with its exact type. Throws when a chart runs an action on an event that the action was not
