@@ -30,7 +30,7 @@ interface StopOptions {
   readonly name?: string;
   /** The child holds secrets in plain text. */
   readonly holdsSecrets?: boolean;
-  /** The children of the failed child end in another way. */
+  /** Leave the failed child's own children running, because something else ends them. */
   readonly keepsOrphans?: boolean;
 }
 
@@ -50,8 +50,8 @@ export function stopChild(enqueue: Queue, parent: AnyActorRef, id: string, optio
 }
 
 /**
- * Prevents a second log line: a node that gives up logs the failure at once, but stops the failed child only
- * when it begins again.
+ * The failed actors that have been logged. A node that gives up logs the failure at once, but stops the
+ * failed child only when it begins again, which must not log it a second time.
  */
 const logged = new WeakSet<AnyActorRef>();
 
@@ -71,7 +71,7 @@ export function logIfFailed(
 export function withoutLog(_args: unknown, _failure: ActorFailure): void {}
 
 export function actorFailure(actor: string, thrown: unknown, holdsSecrets = false): ActorFailure {
-  // An object that is no error may not even convert to a string.
+  // A thrown object that is not an `Error` may not even be convertible to a string.
   const hasText = isError(thrown) || typeof thrown !== 'object';
   const mayQuote = hasText && !holdsSecrets;
   return {

@@ -20,8 +20,8 @@ export interface TreeInput {
 }
 
 /**
- * A payload was refused, and is not requested for `forMs`. Null: the payload is parked, and is never
- * requested.
+ * The tree must not request this refused payload for `forMs`. Null means that the payload is parked, and is
+ * never requested.
  */
 export type PayloadRefused = {
   readonly type: 'payload.refused';
@@ -45,14 +45,17 @@ export interface ReportsInput {
 }
 
 // Wire → reports.
-/** A link brought reports; nothing of them is verified. */
+/** A link has delivered reports, which are not verified yet. */
 export type ReportsHeard = {
   readonly type: 'reports.heard';
   readonly linkId: string;
   readonly message: ReportsMessage;
 };
 
-/** All events from other actors: changes of links, and of the state that the node reports. */
+/**
+ * The events that the reports actor gets from other actors: changes of links, and of the facts that the node
+ * reports.
+ */
 /** The peer's hello was refused, because its program is too old. */
 export interface PeerTooOld {
   readonly type: 'peer.too-old';

@@ -37,8 +37,8 @@ interface GroveEventShapes {
   /** A leader restored from a backup learned of newer payloads of its own. */
   'grove.leader-state-recovered': { seq: number };
   /**
-   * Another member leads the grove. `set_aside`: payloads that were in force here and that the grove went on
-   * without.
+   * Another member now leads the grove. `set_aside` counts the payloads that were in force here but are
+   * missing from the new leader's history.
    */
   'grove.leader-replaced': { leader_fp: string; old_leader_fp: string; seq: number; set_aside: number };
   /** This node became a member. */
@@ -48,8 +48,8 @@ interface GroveEventShapes {
   /** A payload could not be written; the previous one stays in force. */
   'grove.store-degraded': { detail: string };
   /**
-   * Parts of the stored grove were damaged when the node started. `lost_seq`: a payload that members have to
-   * send again.
+   * Parts of the stored grove were damaged when the node started. `lost_seq` is the number of a lost payload,
+   * which members have to send again.
    */
   'grove.store-repaired': { parts: readonly string[]; seq: number; lost_seq: number | null };
   /** The database was damaged, and was made anew from the node's recovery file. */
@@ -65,7 +65,7 @@ export interface AnyOperatorEvent {
   readonly [field: string]: unknown;
 }
 
-/** The union of the events whose fields `Shapes` lists by type. */
+/** Turns `Shapes`, a table from event types to their fields, into a union of events. */
 export type OperatorEvent<Shapes> = {
   [Type in keyof Shapes]: { readonly type: Type; readonly actor?: RequestActor } & Readonly<Shapes[Type]>;
 }[keyof Shapes];

@@ -2,7 +2,7 @@
 import type { LinkMemory } from './links/links-context.ts';
 import type { SupervisorContext } from './supervisor/supervisor-context.ts';
 
-/** By the supervisor. `book` is the address book as it was last saved. */
+/** The notice that the supervisor posts. `book` is the address book as it was last saved. */
 export type LifeNotice = Pick<
   SupervisorContext,
   'membership' | 'revoked' | 'degraded' | 'book' | 'rejoinRoute' | 'revocationReporters'
@@ -10,5 +10,5 @@ export type LifeNotice = Pick<
   readonly ownFingerprint: string;
 };
 
-/** By the links actor. */
+/** The notice that the links actor posts. */
 export type LinksNotice = Pick<LinkMemory, 'links' | 'conflicts'>;

@@ -2,8 +2,8 @@
 import type { AnyActorRef } from 'xstate';
 
 /**
- * The running children of the child `id` if it has failed, and of its children that failed with it. XState
- * stops the children of a stopped actor, but not these.
+ * If the child `id` has failed, returns the descendants that it has left running. XState stops the children
+ * of a stopped actor, but not those of a failed one.
  */
 export function orphansOf(parent: AnyActorRef, id: string): readonly AnyActorRef[] {
   const failed = parent.getSnapshot().children?.[id];
@@ -14,7 +14,10 @@ export function orphansOf(parent: AnyActorRef, id: string): readonly AnyActorRef
   );
 }
 
-/** Stops an actor whose parent is no statechart, or its orphans if it has failed. */
+/**
+ * Stops an actor whose parent is not a statechart. If the actor has failed, stops the descendants that it has
+ * left running.
+ */
 export function stopWithOrphans(actor: AnyActorRef): void {
   const { status, children = {} } = actor.getSnapshot();
   if (status === 'active') actor.send({ type: 'xstate.stop' });

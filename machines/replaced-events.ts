@@ -2,7 +2,7 @@
 import type { ReplacedMessage, SetAsideMessage } from '../src/node/protocol/types.ts';
 import type { GroveEvent } from './grove-events.ts';
 
-/** The events for operators that the replaced actor receives too. */
+/** The types of the operator events that are also sent to the `replaced` actor. */
 export const replacedNews = [
   'grove.payload-received',
   'grove.payload-applied',
@@ -25,7 +25,7 @@ type ReplacedHeard = {
 };
 /** The operator dismissed an undone version. */
 type ReplacedDismissed = { readonly type: 'replaced.dismissed' };
-/** Timer: send or repeat this node's claims. */
+/** The actor's timer has fired: it is time to send or repeat this node's claims. */
 type ClaimsDue = { readonly type: 'claims.due' };
 
 export type ToReplaced = ReplacedNews | ReplacedHeard | ReplacedDismissed | ClaimsDue;

@@ -5,8 +5,8 @@
 import type { AnyActorRef, EventObject, InspectionEvent } from 'xstate';
 
 /**
- * XState knows the sender of an event only when a statechart sends it with `sendTo`. It calls inspectors
- * first thing in `send`, so only the last sender has to be remembered.
+ * The event that `sendFrom` is sending right now, with its sender. One entry is enough, because XState calls
+ * the inspectors at the very start of `send`.
  */
 let sending: { readonly sender: AnyActorRef; readonly event: EventObject } | null = null;
 

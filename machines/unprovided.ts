@@ -20,7 +20,7 @@ export function unprovidedActor<
   });
 }
 
-/** Logic with a snapshot of its own, which a machine starts without knowing that snapshot. */
+/** Actor logic that is not a statechart. A machine can start it without knowing the type of its snapshot. */
 export interface PlainLogic<Input, Received extends EventObject>
   extends ActorLogic<Snapshot<unknown>, Received, Input> {}
 

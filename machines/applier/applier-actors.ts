@@ -14,7 +14,10 @@ export interface QueuedCandidate {
   readonly fingerprint: string;
   readonly boot: string | null;
   readonly message: VersionMessage;
-  /** Id of the operator's request that accepts this payload, however far its `seq` jumps. */
+  /**
+   * The id of the request with which an operator has accepted this payload, however far its `seq` jumps
+   * ahead.
+   */
   readonly acceptedBy?: string;
   /** The payload could not be stored at first, and operators already received the event about its arrival. */
   readonly receiptTold?: boolean;
@@ -27,7 +30,8 @@ export interface VerifyInput {
   /** The keys from which a valid chain of leaders may start. */
   readonly pins: TermsPins;
   /**
-   * The payload in force, which peers hold too: this one can be sent as a patch of it. Null while joining.
+   * The payload in force, or null while joining. Peers hold it too, so the new payload can be forwarded as a
+   * patch of it.
    */
   readonly previous: VersionId | null;
 }
@@ -47,13 +51,13 @@ export interface CandidateVerified {
   /** Wall clock, milliseconds since the epoch. */
   readonly now: number;
   /**
-   * The wall clock of the node's start plus the time since, which no step of the clock changes. Default:
-   * `now`.
+   * The wall-clock time of the node's start plus the time elapsed since, so setting the clock does not affect
+   * it. Defaults to `now`.
    */
   readonly steadyNow?: number;
   /** The highest seq this node held in that grove before it left; 0 when it never did. */
   readonly floorSeq: number;
-  /** The terms that `floorSeq` belongs to. */
+  /** The chain of leaders' terms that `floorSeq` belongs to. */
   readonly floorTermChain?: string;
 }
 
@@ -91,7 +95,7 @@ export type ParkedRead = { readonly type: 'parked.read'; readonly candidates: re
 export interface ApplierInput {
   readonly ownFingerprint: string;
   readonly membership: Membership | null;
-  /** Payloads the leader signed and we refused. */
+  /** The hashes of payloads that this node has refused although the leader had signed them. */
   readonly refused: readonly RefusedHash[];
   readonly strictTimestampWindow: boolean;
   /** Default: the protocol's limits. */

@@ -38,7 +38,10 @@ export function queueCandidate({ queue }: ApplierContext, arrival: Candidate): A
   return changing({ queue: [...queue, { linkId, fingerprint, boot, message }].slice(-candidateQueueMax) });
 }
 
-/** Bypasses the queue, which is always empty in the state `idle`. */
+/**
+ * Makes an arriving payload the candidate at once. It can bypass the queue, which is always empty in the
+ * state `idle`.
+ */
 export function takeArrival(context: ApplierContext, arrival: Candidate): ApplierStep {
   const { linkId, fingerprint, boot, message } = arrival;
   return changing({ candidate: { linkId, fingerprint, boot, message }, screened: screen(context, message) });
@@ -69,7 +72,7 @@ export function takeStored({ parked }: ApplierContext, { membership }: PayloadSt
   return changing({ membership, pin: null, parked: left });
 }
 
-/** Ignores a delayed event with an older membership than the current one. */
+/** Adopts a new membership, unless the event was delayed and its membership is older than the current one. */
 export function takeMembership(
   { membership: current }: ApplierContext,
   { membership }: MembershipChanged,

@@ -1,5 +1,6 @@
 /**
- * What the dial loop does between two rounds, and why it dials nobody. Each answer is a state of its chart.
+ * Works out what the dial loop is doing between two rounds, or why it dials nobody. Each possible answer is a
+ * state of its chart.
  */
 import { isLinkedWithAll, memoized, missesLinks, worthDialling } from '../../src/node/protocol/index.ts';
 import type { DialContext } from './dial-context.ts';
@@ -8,7 +9,10 @@ export type DialActivity =
   'dialling' | 'content' | 'awaitingRound' | 'resting' | 'savingTraffic' | 'withoutAddresses';
 
 // g[impl dial.states]
-/** A cache: several guards ask about one context, and a hub's address book has thousands of rows. */
+/**
+ * The result is memoized, because several guards ask about the same context, and a hub's address book has
+ * thousands of rows.
+ */
 export const activityOf = memoized(findActivity);
 
 function findActivity(context: DialContext): DialActivity {

@@ -27,7 +27,7 @@ export function advertisePeers(context: DialContext): DialStep {
   };
 }
 
-/** Adds changes to those that will be sent to linked peers together. */
+/** Queues address changes, so that linked peers get them together in one message. */
 export function advertiseLater({ unsent }: DialContext, more: UnsentAddresses): DialStep {
   if (unsent === null) return { changes: { unsent: more }, effects: [{ do: 'advertise-later' }] };
   const members = [...new Set([...unsent.members, ...more.members])];

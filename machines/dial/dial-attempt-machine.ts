@@ -9,20 +9,23 @@ import { unprovidedActor } from '../unprovided.ts';
 import { dialDelays } from './dial-delays.ts';
 import type { AddressFailure, AddressToAttempt, DialAddressInput } from './dial-events.ts';
 
-/** Further targets of an attempt are ignored. */
+/** An attempt dials at most this many targets, and ignores the rest. */
 export const attemptTargetsMax = 16;
 
 export interface DialAttemptInput {
-  /** Unique among attempts under way. */
+  /** The attempt's id, which is unique among the running attempts. */
   readonly attempt: string;
-  /** Best first; an address listed twice is dialled once, for the first of its fingerprints. */
+  /**
+   * The addresses to dial, best first. An address that is listed twice is dialled once, with the fingerprint
+   * of its first entry.
+   */
   readonly targets: readonly PeerTarget[];
 }
 
 export interface DialAttemptContext {
   readonly attempt: string;
   readonly targets: readonly PeerTarget[];
-  /** Number of targets that were started, in order. */
+  /** How many of `targets` have been started. They are started in order. */
   readonly started: number;
   readonly failures: readonly AddressFailure[];
   readonly winner: Winner | null;

@@ -25,7 +25,7 @@ import type { FromDialLoop } from './dial-events.ts';
 export interface DialInput {
   /** This node's fingerprint. */
   readonly fingerprint: string;
-  /** The grove's members, ourselves included, ascending. */
+  /** The fingerprints of the grove's members in ascending order, including this node. */
   readonly members: readonly string[];
   readonly leads: boolean;
   /** The node is on a metered line. */
@@ -35,7 +35,7 @@ export interface DialInput {
   readonly ownAddresses: readonly string[];
   readonly listensOnLoopback: boolean;
   readonly seed: number | string;
-  /** Now, RFC 3339 UTC. */
+  /** The current time, in RFC 3339 UTC. */
   readonly at: string;
 }
 
@@ -54,24 +54,30 @@ export interface DialContext {
   readonly leads: boolean;
   readonly metered: boolean;
   readonly book: Book;
-  /** The rows of nodes that are no members, and may be listed by the next version. */
+  /**
+   * The address book's rows for nodes that are not members. They are kept because the next version may list
+   * these nodes.
+   */
   readonly unlisted: Book;
   /** Old addresses at which a node that is cut off asks for the current payload, newest first. */
   readonly waysIn: readonly WayIn[];
   /** The number of sweeps over `waysIn` since the node was cut off, and the pause before the next sweep. */
   readonly sweeps: number;
   readonly sweepMs: number;
-  /** Separate from `random`, so that sweeps do not change which members the node dials. */
+  /**
+   * The random generator for sweeps. It is separate from `random`, so that sweeps do not change which members
+   * the node dials.
+   */
   readonly sweepRandom: RandomState;
-  /** Ids of the links that are up, by fingerprint of the peer; absent means none. */
+  /** The ids of the open links, by the peer's fingerprint. A peer without a link has no entry. */
   readonly linked: Readonly<Record<string, readonly string[]>>;
-  /** Canonical text; advertised names are among them. */
+  /** This node's addresses in canonical form, including the host names that it advertises. */
   readonly ownAddresses: readonly string[];
   readonly listensOnLoopback: boolean;
   readonly random: RandomState;
   /** How long the current round lasts. */
   readonly roundMs: number;
-  /** More peers should be dialled than the limit of parallel dials allows. */
+  /** True while more peers are waiting to be dialled than the limit of parallel dials allows. */
   readonly more: boolean;
   readonly unverifiedLeft: number;
   /** The remaining allowance of failed dials, counted per address; negative when overdrawn. */
@@ -80,23 +86,29 @@ export interface DialContext {
   readonly roundsSinceAllowance: number;
   /** Rounds since the last new report of the leader. */
   readonly roundsUnheard: number;
-  /** A link broke, or the node started, and no report of the leader has come since. */
+  /** True if the node has had no report from the leader since it started or since a link broke. */
   readonly isInDoubt: boolean;
   /** A member has dialled this node without the help of a NAT mapping. */
   readonly wasDialled: boolean;
   readonly isProbing: boolean;
   /** The link count that this node last sent to its peers. */
   readonly linksAdvertised: number;
-  /** Addresses looked at since the last round, by sender. */
+  /** For each peer, how many of the addresses that it sent have been examined since the last round. */
   readonly hintsLooked: Readonly<Record<string, number>>;
   /** Rows that changed since the book was last saved. */
   readonly unsaved: readonly string[];
   readonly roundsSinceAdvertisement: number;
-  /** Rounds until the next trade of a link. A failed trade is repeated in the next round. */
+  /**
+   * The number of rounds until the node next trades one of its links for a link to another member. A failed
+   * trade is repeated in the next round.
+   */
   readonly roundsToTrade: number;
   /** Null when no address change waits to be sent to linked peers. */
   readonly unsent: UnsentAddresses | null;
-  /** While a takeover waits for members: the leader that it replaces. */
+  /**
+   * The fingerprint of the leader that this node is replacing, while its takeover waits for members. Null at
+   * other times.
+   */
   readonly replacing: string | null;
   /** The latest timestamp that an event carried, RFC 3339 UTC. */
   readonly at: string;
@@ -111,7 +123,8 @@ export type DialEffect =
   | { readonly do: 'await-acceptance'; readonly fingerprint: string }
   | { readonly do: 'stop-waiting'; readonly fingerprint: string }
   /**
-   * Dial these members, or with null any that are due. Ignored while the node is suspected of being revoked.
+   * Dials these members, or any members that are due if `fingerprints` is null. It is ignored while the node
+   * suspects that it was revoked.
    */
   | { readonly do: 'want'; readonly fingerprints: readonly string[] | null }
   | { readonly do: 'save-later' | 'save-never' | 'advertise-later' | 'want-round' | 'stop-probe' }
@@ -176,7 +189,9 @@ export function saveBook(context: DialContext): DialStep {
   return { changes: { unsaved: [] }, effects: [{ do: 'save-never' }, ...save] };
 }
 
-/** One row of the address book for each node, with its addresses in their order. */
+/**
+ * Groups the targets into one address-book row for each node, and keeps the order of that node's addresses.
+ */
 export function configuredRows(targets: readonly PeerTarget[]): readonly SavedRow[] {
   return [...groupedBy(targets, ({ fingerprint }) => fingerprint)].map(([fingerprint, ofNode]) => {
     const addresses = ofNode.map(({ address }) => ({ address, source: 'configured' as const }));

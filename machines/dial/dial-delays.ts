@@ -1,13 +1,16 @@
 /**
- * The named delays of dialling, in milliseconds. They run on the clock handed to the root actor.
- * `roundInterval`, `restBase` and `restMax` are means and bounds that random jitter varies.
+ * The named delays of dialling, in milliseconds. They run on the clock handed to the root actor. Random
+ * jitter is applied to `roundInterval`, `restBase` and `restMax`.
  */
 import type { DialTimings } from '../../src/node/protocol/index.ts';
 
 export const dialDelays = {
   /** Mean time between two rounds, with a jitter of a fifth either way. */
   roundInterval: 30_000,
-  /** Between two addresses of one peer, unless the earlier one fails sooner. */
+  /**
+   * The delay before the next address of the same peer is dialled. If the previous address fails sooner, the
+   * next one starts at once.
+   */
   raceStagger: 250,
   /** An attempt without a link after this time has failed. */
   attemptTimeout: 15_000,
@@ -17,13 +20,19 @@ export const dialDelays = {
   restBase: 1_000,
   /** Longest back-off for a member that may answer, after any number of failures. */
   restMax: 300_000,
-  /** Longest back-off for the members that a node reached last, while it misses its leader. */
+  /**
+   * The longest back-off for the members that this node reached most recently, while it is out of touch with
+   * its leader.
+   */
   restAloneMax: 30_000,
   /** Longest back-off for a member that never answered. */
   restSilentMax: 86_400_000,
   /** Time between two rounds while peers report that this node is revoked. */
   suspectedInterval: 600_000,
-  /** Longest pause between two sweeps over the ways in. */
+  /**
+   * The longest pause between two sweeps, in which a node that is cut off asks at old addresses for the
+   * current payload.
+   */
   sweepInterval: 30_000,
   /** Changes of the address book are saved together, this long after the first. */
   saveBookDelay: 60_000,
@@ -37,7 +46,9 @@ export const dialTimings: DialTimings = {
   restMaxMs: dialDelays.restMax,
 };
 
-/** The first sweep leaves ordinary dials a second or two to succeed. */
+/**
+ * The timings of sweeps. The pause before the first sweep gives ordinary dials a second or two to succeed.
+ */
 export const sweepTimings: DialTimings = {
   ...dialTimings,
   restBaseMs: 2_000,

@@ -1,6 +1,4 @@
-/**
- * The events that cross the borders of the dial loop and of a dial attempt, one line of documentation each.
- */
+/** The events that the dial loop and its dial attempts exchange with other actors. */
 
 import type { SavedRow } from '../../src/node/protocol/dialling/book.ts';
 import type { PeerTarget } from '../../src/node/protocol/dialling/plan-round.ts';
@@ -9,20 +7,20 @@ import type { PeerEntry } from '../../src/node/protocol/types.ts';
 /** How the dial of one address failed. */
 export interface AddressFailure {
   readonly address: string;
-  /** As the transport names it: `unreachable`, `timeout`, `wrong_fingerprint`, … */
+  /** The transport's name for the failure, such as `unreachable`, `timeout` or `wrong_fingerprint`. */
   readonly kind: string;
   /** The application close code the peer gave, when it gave one. */
   readonly code: number | null;
   /** A printable error message with the operator's next step. */
   readonly detail: string;
-  /** This node itself answered. */
+  /** Set if the node that answered at this address is this node itself. */
   readonly isOwnAddress?: true;
 }
 
 // Supervisor and links → dial loop.
 /**
- * The members of the newest payload. `leads`: this node is the leader; may be omitted otherwise. `rows`:
- * known addresses of new members.
+ * The members of the newest payload. `leads` is true if this node is the leader, and `rows` has the known
+ * addresses of new members.
  */
 export type MembersChanged = {
   readonly type: 'members.changed';
@@ -30,7 +28,7 @@ export type MembersChanged = {
   readonly leads?: boolean;
   readonly rows?: readonly SavedRow[];
 };
-/** A peer accepted a link: its first message is here. One for each link. */
+/** A peer has accepted a link, which its first message shows. This event is sent once for each link. */
 export type LinkUp = {
   readonly type: 'link.up';
   readonly linkId: string;
@@ -43,8 +41,8 @@ export type LinkUp = {
   readonly at: string;
 };
 /**
- * A link closed, or a dialled link was never accepted. One event for each link. `error`: the link did not
- * close in an orderly way.
+ * A link has closed, or a dialled link was never accepted. This event is sent once for each link. `error` is
+ * true if the link did not close in an orderly way.
  */
 export type LinkDown = {
   readonly type: 'link.down';
@@ -67,7 +65,7 @@ export type HintsHeard = {
   readonly from: string;
   readonly entries: readonly PeerEntry[];
 };
-/** New addresses from an operator or an invite, also of nodes that only a newer version lists. */
+/** New addresses from an operator or an invite. They may belong to nodes that only a newer version lists. */
 export type AddressesGiven = { readonly type: 'addresses.told'; readonly rows: readonly SavedRow[] };
 /** The addresses this node can be dialled at changed. */
 export type AddressesChanged = {
@@ -82,7 +80,8 @@ type RevocationSuspected = { readonly type: 'revocation.suspected'; readonly on:
 /** Save the changed rows of the address book now, because the node stops or changes groves. */
 type BookFlush = { readonly type: 'book.flush' };
 /**
- * A takeover from the leader `replacing` waits for the members that can be reached; null: the wait has ended.
+ * This node is taking over from the leader `replacing`, and waits for links to all members that can be
+ * reached. Null ends the wait.
  */
 type MembersSeek = { readonly type: 'members.seek'; readonly replacing: string | null };
 export type ToDialLoop =
@@ -98,11 +97,14 @@ export type ToDialLoop =
   | BookFlush;
 
 // Reports → dial loop.
-/** A new report of the leader has come, so the node has a way to the leader. */
+/** A new report from the leader has arrived, which proves that this node has a path to the leader. */
 export type LeaderHeard = { readonly type: 'leader.heard' };
 
 // Fetch → dial loop.
-/** No linked peer brings a source, and one of them cannot carry files or has failed to. */
+/**
+ * A fetch needs another link: no linked peer delivers its files, and at least one of them cannot carry files
+ * or has timed out.
+ */
 export type FetchStranded = { readonly type: 'fetch.stranded' };
 
 // Probe address → dial loop.
@@ -111,7 +113,8 @@ export type AddressProbed = { readonly type: 'address.probed'; readonly isReache
 
 // Introduction → dial loop.
 /**
- * Which key answered at a way in, if any, and how many bytes it sent. Its version has gone to the applier.
+ * The result of asking at an old address: the key that answered, if any, and how many bytes it sent. The
+ * version that it sent has already gone to the applier.
  */
 export type IntroductionEnded = {
   readonly type: 'introduction.ended';
@@ -122,8 +125,8 @@ export type IntroductionEnded = {
 
 // Dial loop → links; `book.save` goes to the supervisor.
 /**
- * A dial completed the handshake. Answered with `link.up` once the peer accepts, and with one `link.down` in
- * any case.
+ * A dial has completed its handshake. The links actor answers with `link.up` once the peer accepts the link,
+ * and always with one `link.down` in the end.
  */
 export type LinkDialled = {
   readonly type: 'link.dialled';
@@ -135,7 +138,10 @@ export type LinkDialled = {
 export type LinkRetire = { readonly type: 'link.retire'; readonly fingerprint: string };
 /** Rows of the address book that changed. */
 export type BookSave = { readonly type: 'book.save'; readonly rows: readonly SavedRow[] };
-/** The addresses to send to peers: `entries` to each newly linked peer, `news` to those already linked. */
+/**
+ * The addresses to send to peers: each newly linked peer gets `entries`, and the peers that are already
+ * linked get `news`.
+ */
 export type PeersChanged = {
   readonly type: 'peers.changed';
   readonly entries: readonly PeerEntry[];
@@ -157,7 +163,7 @@ type AddressConnected = {
   /** The IP address and port that answered, when `address` is a name. */
   readonly reached?: string;
 };
-/** This address gave no link. */
+/** The dial of this address has failed. */
 type AddressFailed = { readonly type: 'address.failed' } & AddressFailure;
 export type AddressToAttempt = AddressConnected | AddressFailed;
 

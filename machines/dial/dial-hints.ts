@@ -1,6 +1,6 @@
 /**
- * The dial loop's step for a `peers` message: new addresses, marks, and what the sender says of its own
- * links.
+ * The dial loop's step for a `peers` message. It learns new addresses, which addresses are known to answer
+ * dials, and how many links the sender has.
  */
 import {
   addHints,
@@ -91,7 +91,10 @@ export function hintsHeard(context: DialContext, { from, entries }: HintsHeard):
 }
 
 // g[impl hint.links]
-/** Only the member itself says how many links it has, and that its line is no longer metered. */
+/**
+ * Updates a member's row from an entry of a `peers` message. Only the member itself is believed about how
+ * many links it has, and that its line is no longer metered.
+ */
 function withWordOf(row: BookRow, entry: PeerEntry, isThePeer: boolean): BookRow {
   const named =
     isThePeer && entry.names !== undefined ? [...entry.names, ...entry.addresses] : entry.addresses;
@@ -119,7 +122,8 @@ function isNews(
 ): boolean {
   const before = book[fingerprint];
   if (row === undefined || linked[fingerprint] === undefined) return fingerprint === from;
-  // The members of a hub learn of a second hub in this way.
+  // Announce a peer that is newly known to answer dials: this is how the members of one hub learn of a second
+  // hub.
   if (misses && isMarkShared(row) && !isMarkShared(before)) return true;
   if (fingerprint !== from) return false;
   const hasMoved = row.addresses.some(

@@ -166,7 +166,10 @@ export function dialOtherLink(context: DialContext): DialStep {
   return carryOut(context, { ...planOtherLink(context), more: context.more });
 }
 
-/** Between rounds, if links are missing: dials the given members, or with null any members that are due. */
+/**
+ * Dials between rounds if links are missing: the given members, or any members that are due if `fingerprints`
+ * is null.
+ */
 export function dialWanted(context: DialContext, fingerprints: readonly string[] | null): DialStep {
   const plan = planDials(context, fingerprints);
   // A plan for only some members must not clear `more`: other members may still wait for a dial.
@@ -206,7 +209,7 @@ export function attemptEnded(context: DialContext, fingerprint: string, output: 
 }
 
 // g[impl dial.accepted]
-/** The handshake was done, but the peer never sent a message. */
+/** Records a failed dial for a peer that completed the handshake but never sent a message. */
 export function acceptanceOver(context: DialContext, fingerprint: string): DialStep {
   if (context.book[fingerprint]?.phase !== 'settling') return nothing;
   return failed(context, fingerprint, 'the peer completed the handshake and then said nothing');
@@ -243,7 +246,8 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
     ? tradedAway({ ...context, book, linked }, fingerprint)
     : [null, context.random];
   // g[impl dial.catching-up]
-  // On a slow line the payload fills the queue, and handshakes behind it time out and are repeated.
+  // If the peer is about to send a newer payload, start no further dials yet. On a slow line the payload
+  // fills the queue, so their handshakes would time out and be repeated.
   const waitsForPayload = event.isAhead === true && context.replacing === null;
   const effects: DialEffect[] = [
     { do: 'stop-waiting', fingerprint },
@@ -252,7 +256,8 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
   if (victim !== null) effects.push({ do: 'send', event: { type: 'link.retire', fingerprint: victim } });
   const proved = { ...context, book };
   const roundsToTrade = row.trading ? roundsToNextTrade(context) : context.roundsToTrade;
-  // A member that this node has dialled may come back through the NAT mapping of that dial.
+  // An inbound link shows that this node can be dialled, unless this node has dialled that member before: the
+  // member may then have come in through the NAT mapping of that dial.
   const wasDialled = context.wasDialled || (direction === 'inbound' && !hasReach(row, 'dialled'));
   const up = { changes: { book, linked, random, at, roundsToTrade, wasDialled }, effects };
   const own = wasDialled === context.wasDialled ? [] : [context.fingerprint];
@@ -287,7 +292,7 @@ export function linkDown(context: DialContext, event: LinkDown): DialStep {
   const row = context.book[fingerprint];
   const linkIds = context.linked[fingerprint] ?? [];
   if (row === undefined) return nothing;
-  // The link was never accepted, or it dates from before the peer was removed and invited again.
+  // An unknown link was either never accepted, or dates from before the peer was removed and invited again.
   if (!linkIds.includes(event.linkId)) {
     const isRefusal = row.phase === 'settling' && (linkIds.length === 0 || event.greeted === false);
     return isRefusal ? failed(context, fingerprint, event.reason, event) : nothing;
@@ -302,7 +307,8 @@ export function linkDown(context: DialContext, event: LinkDown): DialStep {
     lastError,
     direction: null,
     links: null,
-    // Files wear a link out within seconds on a fast line.
+    // A renewed link does not count as unsteady: on a fast line, file transfers reach a link's limit of bytes
+    // within seconds.
     ...(event.isRenewed && { unsteady: 0 }),
   });
   const changes = { at, linked: others, book, isInDoubt: context.isInDoubt || event.error };
@@ -373,8 +379,8 @@ export function addressesGiven(context: DialContext, { rows }: Pick<AddressesGiv
 
 // g[impl enrolment.reachable]
 /**
- * A linked member is not dialled, so the leader takes its operator's word that the source of that link can be
- * dialled.
+ * Marks the addresses that an operator gave for linked members as reachable by a dial. A linked member is not
+ * dialled, so the leader cannot test them and trusts its operator.
  */
 function markedByOperator({ leads, linked, book }: DialContext, rows: readonly SavedRow[]): Book {
   return Object.fromEntries(
@@ -392,8 +398,8 @@ function markedByOperator({ leads, linked, book }: DialContext, rows: readonly S
 
 // g[impl dial.introduction]
 /**
- * A member that answered at a way in is dialled there. A node that is no member yet is dialled only once a
- * payload lists it.
+ * Notes the answer from an old address. If a member answered, it is then dialled at that address. Any other
+ * node is dialled only once a payload lists it.
  */
 export function introductionEnded(context: DialContext, event: IntroductionEnded): DialStep {
   const dialThere = (known: DialContext) =>
@@ -426,7 +432,8 @@ function followMembers(context: DialContext, event: MembersChanged, gone: readon
   );
   const merged = mergeConfigured(kept, rows);
   const learnt = [...Object.keys(fresh), ...Object.keys(merged)];
-  // The links that remain may all lead to machines of this node's own site.
+  // Losing a hub puts the path to the leader in doubt, because the remaining links may all lead to machines
+  // at this node's own site.
   const hasLostHub = gone.some(
     (peer) => context.linked[peer] !== undefined && hasReach(context.book[peer], 'dialled'),
   );
@@ -446,7 +453,7 @@ function followMembers(context: DialContext, event: MembersChanged, gone: readon
     ]),
     { do: 'want', fingerprints: context.more ? null : Object.keys(fresh) },
   ];
-  // The link of a join was greeted without addresses.
+  // A node that has just joined announces its addresses now, because it sent none over the link of the join.
   const own = context.members.length === 0 && members.length > 1 ? [context.fingerprint] : [];
   return together(
     { changes, effects },
@@ -555,8 +562,8 @@ function failed(
 }
 
 /**
- * A leader or a metered node retries its hub quickly for this many failures, about ten minutes, while its
- * other links may lead nowhere.
+ * A node whose remaining links may not lead to the rest of the grove keeps retrying its hub quickly for this
+ * many failures, which is about ten minutes.
  */
 const quickRetriesMax = 20;
 
@@ -588,7 +595,10 @@ function letNextOneGo(context: DialContext): readonly DialEffect[] {
 }
 
 // g[impl dial.back-off]
-/** After a short back-off the peer is dialled at once, after a long one in the next round. */
+/**
+ * Puts a member into its back-off. After a short back-off the member is dialled again at once, and after a
+ * long one in the next round.
+ */
 function rest(
   context: DialContext,
   fingerprint: string,
@@ -610,7 +620,7 @@ function rest(
   };
 }
 
-/** Links that lasted until a round are steady. */
+/** Marks the links that are still open at the start of a round as steady. */
 function steadied(book: Book, linked: DialContext['linked']): Book {
   const lasted = Object.keys(linked).filter((fingerprint) => (book[fingerprint]?.unsteady ?? 0) > 0);
   return lasted.reduce((rows, fingerprint) => changeRow(rows, fingerprint, { unsteady: 0 }), book);

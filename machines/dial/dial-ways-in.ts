@@ -24,7 +24,10 @@ import { configuredRows, type DialContext, type DialStep, isOther } from './dial
 import { sweepTimings } from './dial-delays.ts';
 import type { IntroductionEnded } from './dial-events.ts';
 
-/** Draws the pause before the next sweep. It is short when the node has just got lost, and doubles. */
+/**
+ * Picks the random pause before the next sweep. The pause is short when the node has just lost its grove, and
+ * doubles with each sweep.
+ */
 export function planSweep(context: DialContext): DialStep {
   const sweeps = context.sweeps + 1;
   const [sweepMs, sweepRandom] = restDelay(sweeps, sweepTimings, context.sweepRandom);
@@ -41,7 +44,8 @@ export function askNewest(context: DialContext): DialStep {
 }
 
 /**
- * Asks the addresses of `wanted` for an introduction, in order, until `introductionsMax` questions are open.
+ * Requests an introduction from the addresses in `wanted`, in order, until `introductionsMax` requests are
+ * open.
  */
 function ask({ waysIn }: Pick<DialContext, 'waysIn'>, wanted: readonly WayIn[]): DialStep {
   const room = introductionsMax - waysIn.filter(({ isBeingAsked }) => isBeingAsked).length;
@@ -71,7 +75,7 @@ export function noteAnswer(
 }
 
 // g[impl dial.wrong-address]
-/** Another key answered at these addresses of a member. */
+/** Keeps a member's addresses as ways in after another key has answered at them. */
 export function noteStrangers(context: DialContext, member: string, wrong: readonly string[]): DialStep {
   const isNews = (address: string) =>
     context.waysIn.every((way) => way.address !== address || way.fingerprint === member);
@@ -122,8 +126,8 @@ export function keepRemoved(context: DialContext, removed: Book): DialStep {
 
 // g[impl dial.told]
 /**
- * Saves the addresses that an operator gave for nodes that this node's version does not list, and requests an
- * introduction from each.
+ * Saves the addresses that an operator gave for nodes which the current version does not list, and requests
+ * an introduction from each.
  */
 export function askUnlisted(
   context: DialContext,

@@ -1,4 +1,4 @@
-/** Two links to one peer, and two processes with one key. */
+/** Resolves duplicate links to one peer, and detects two processes that use the same key. */
 
 import {
   closeCodes,
@@ -78,7 +78,10 @@ function isCloned({ conflicts }: LinkFacts, fingerprint: string, at: string): bo
   return met !== null && (parseTimestamp(at) ?? 0) - met < identityConflictMs;
 }
 
-/** Drops entries of former members once there are more entries than members, which bounds the size. */
+/**
+ * Drops the entries of former members once the record has more entries than the grove has members. This keeps
+ * the record bounded.
+ */
 function ofMembers<Known>(
   { membership }: LinkFacts,
   byFingerprint: { readonly [fingerprint: string]: Known },

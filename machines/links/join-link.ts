@@ -14,8 +14,8 @@ export function greetInviter(context: LinkFacts, event: JoinReached): LinkStep {
 
 // g[impl membership.join-dialled]
 /**
- * Greets the invite's leader, or a member that a healed node knew, on a link that it dialled, unless the join
- * has a link.
+ * Admits an inbound link during a join, if it comes from the invite's leader or from a member that a healed
+ * node knew. Any further link is turned away while the join has one.
  */
 export function admitLeader(context: LinkFacts, event: LinkAccepted): LinkStep {
   const { join } = context;
@@ -35,7 +35,8 @@ export function dropInviter(_context: LinkFacts, { linkId, reason }: JoinDropped
 
 // g[impl membership.rejoin]
 /**
- * The join hears of its own link only. Links of the grove that the node just left may close at the same time.
+ * Passes an event to the join only if it concerns the join's own link. Links of the grove that the node has
+ * just left may be closing at the same time.
  */
 export function tellJoin({ join }: LinkFacts, event: ToJoin): LinkStep {
   if (join === null || join.linkId !== event.linkId) return nothing;

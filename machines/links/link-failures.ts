@@ -1,6 +1,6 @@
 /**
- * Links whose actors fail. They have a limit of their own, because a peer's messages must not be able to stop
- * the node.
+ * Handles the failures of peer actors. They count against a separate limit for each peer, because a peer's
+ * messages must not be able to stop the node.
  */
 
 import { closeCodes, linkFailuresMax } from '../../src/node/protocol/index.ts';
@@ -26,8 +26,8 @@ export function closeFailed(context: LinkFacts, actorId: string): LinkStep {
 
 // g[impl membership.supervision]
 /**
- * XState cannot give the peer actors and timers of a failed links actor to its replacement. The peers end
- * with their links.
+ * Closes the links that this actor inherits from a failed links actor, and restarts the timers that forgive
+ * link failures. XState cannot hand peer actors or timers over to a replacement.
  */
 export function closeInherited({ links, linkFailures }: LinkFacts): LinkStep {
   const timers = linkFailures.map((fingerprint): LinkEffect => ({ do: 'forgive-later', fingerprint }));

@@ -71,7 +71,7 @@ export function greetPeer(context: LinkFacts, event: LinkAccepted | LinkDialled)
   };
 }
 
-/** The peer is linked, or was since this process started. */
+/** Whether the peer is linked now, or has been since this process started. */
 function isKnownPeer({ links, boots }: LinkFacts, fingerprint: string): boolean {
   return (
     boots[fingerprint] !== undefined || Object.values(links).some((link) => link.fingerprint === fingerprint)
@@ -127,7 +127,8 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
   ];
   const claimed = claimOf(event);
   const leads = context.membership?.role === 'leader';
-  // A node that takes over waits for reports before it leads.
+  // The publisher must hear of the greeting during a takeover too, because it waits for members before the
+  // node leads.
   if (leads || context.publishes)
     effects.push({
       do: 'publisher',
@@ -169,8 +170,8 @@ const goOnAboveMs = 10_000;
 
 // g[impl terms.numbers]
 /**
- * Republishes above the version of a member that followed other terms and so has a higher `seq` than the
- * leader.
+ * Makes the leader republish with a higher number when a member greets with a higher `seq` than the leader's,
+ * which it got under another chain of terms.
  */
 function goOnAbove(
   { input, membership }: LinkFacts,
@@ -200,8 +201,8 @@ function tellOf(entries: readonly PeerEntry[]): LinksToPeer {
 }
 
 /**
- * Whether both nodes dialled each other. Then the same process received our addresses over the other link
- * already.
+ * Whether this node and the peer dialled each other. If so, the peer's process has already received our
+ * addresses over the other link.
  */
 function isCrossing({ links }: LinkFacts, { linkId, fingerprint, boot }: PeerGreeted): boolean {
   const direction = links[linkId]?.direction;
@@ -311,13 +312,13 @@ export function endText({ by, code, reason, aborted }: PeerClosed): string {
 
 // g[impl gossip.suspicion]
 /**
- * A peer reports that this node was removed. The report of the leader counts alone, otherwise two peers are
- * needed.
+ * Records a peer's report that this node was removed. The node suspects its removal after a report from the
+ * leader, or after reports from two other peers.
  */
 export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep {
   const { publishes, membership, input } = context;
-  // A hand-over continues despite reports of removal: its grant either has the best rank, or was withdrawn
-  // and loses anyway.
+  // A hand-over to this node continues despite reports of its removal. Either its grant has the best rank, or
+  // the grant was withdrawn and the takeover loses anyway.
   const takesHandedOver = publishes && membership?.succession?.next === input.ownFingerprint;
   if (takesHandedOver || !saysRemoved(context, event)) return nothing;
   const reporters = context.revocationReporters.filter((reporter) => reporter !== event.fingerprint);
@@ -325,9 +326,10 @@ export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep 
 }
 
 /**
- * A report with a payload number that this node already has is outdated, because that payload lists the node
- * or was replaced. Numbers of other terms say nothing, so a peer that greeted with later terms is always
- * believed.
+ * Whether the peer closed the link with a report of this node's removal that still counts. A report is
+ * outdated if this node already has a payload with the reported number, because that payload lists the node
+ * or was replaced. Numbers from different terms cannot be compared, so a peer that greeted with later terms
+ * is always believed.
  */
 export function saysRemoved(context: LinkFacts, event: PeerClosed): boolean {
   if (event.by !== 'peer' || event.code !== closeCodes.revoked) return false;

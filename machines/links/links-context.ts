@@ -16,7 +16,7 @@ export interface LinkRecord {
   readonly fingerprint: string;
   readonly direction: 'inbound' | 'outbound';
   readonly address: string;
-  /** Ascends in the order links came up. */
+  /** The link's serial number: a link that opened later has a higher one. */
   readonly order: number;
   /** The peer's boot number, once it said hello. */
   readonly boot: string | null;
@@ -24,18 +24,18 @@ export interface LinkRecord {
   readonly greetedAt: string | null;
   /** The version that the peer's greeting claimed, if it was later than this node's. */
   readonly ahead?: Pick<VersionId, 'seq' | 'termChain'>;
-  /** Of a former member: the payload that removed it, if this node has that payload. */
+  /** Set for a former member: the version that removed it, if this node has that payload. */
   readonly removal?: VersionId;
   /** The peer's greeting said that the peer may have lost a payload in a crash. */
   readonly recovering?: boolean;
   /**
-   * The surplus one of two links to a peer. It closes after a moment, so that lines on their way still
-   * arrive.
+   * True for the surplus link of two links to one peer. It closes only after a moment, so that lines in
+   * flight still arrive.
    */
   readonly retiring: boolean;
 }
 
-/** The request that a running join answers. */
+/** A running join, with the request that it has to answer. */
 export interface JoinInProgress {
   readonly requestId: string;
   readonly actor: RequestActor;
@@ -43,10 +43,11 @@ export interface JoinInProgress {
   readonly targets: readonly { readonly address: string; readonly fingerprint: string }[];
   /** The invite's leader dials this node, and is let in. */
   readonly leaderDials?: boolean;
-  /** The members whose dials a healed node answers. */
+  /** For a healed node: the members from which it accepts inbound links. */
   readonly callers?: readonly string[];
   /**
-   * The open link of the current attempt; null without one. Links of the previous grove may still be closing.
+   * The id of the join's open link, or null if it has none. It tells that link from those of the previous
+   * grove, which may still be closing.
    */
   readonly linkId: string | null;
 }
@@ -63,7 +64,7 @@ export interface LinkMemory {
   readonly revocationReporters: readonly string[];
   /** The addresses that each newly linked peer is sent. */
   readonly peerEntries: readonly PeerEntry[];
-  /** The peers of links that failed within the window, once for each failure. */
+  /** The peer's fingerprint for each recent failure of a peer actor. A peer appears once for each failure. */
   readonly linkFailures: readonly string[];
 }
 
@@ -71,10 +72,13 @@ export interface LinkMemory {
 export interface NodeFacts {
   readonly membership: Membership | null;
   readonly revoked: boolean;
-  /** Of a removed node: the members of the last payload that listed it. Empty while the node is a member. */
+  /**
+   * On a removed node, the members of the last payload that listed this node. Empty while the node is a
+   * member.
+   */
   readonly formerMembers: readonly string[];
   readonly join: JoinInProgress | null;
-  /** Whether there is a publisher. */
+  /** Whether the publisher is running. */
   readonly publishes: boolean;
 }
 
@@ -138,21 +142,25 @@ export function isAhead(
   );
 }
 
-/** A peer greeted with a payload that this node does not have yet. */
+/** Whether some peer has greeted with a payload that this node does not have yet. */
 export function isCatchingUp(context: LinkFacts): boolean {
   return Object.values(context.links).some(({ ahead }) => isAhead(context, ahead));
 }
 
-/** The field that marks a greeting after a crash; no field for other greetings. */
+/**
+ * Returns `{ recovering: true }` for a peer that may have lost a payload in a crash, and an empty object
+ * otherwise.
+ */
 export function doubtOf({ recovering }: Pick<LinkRecord, 'recovering'>): Pick<LinkRecord, 'recovering'> {
   return recovering ? { recovering } : {};
 }
 
 // g[impl removal.no-take-over]
 /**
- * The members whose report of this node's removal still counts under the next payload. A payload of another
- * leader, or of a new line, lists the node anew. A leader's own next version proves nothing, and drops only
- * the reports of members that it removes.
+ * Returns the members whose report of this node's removal still counts under the next payload. A payload from
+ * another leader, or with a new chain of terms, lists this node anew and so clears all reports. A version
+ * that this node publishes as the continuing leader proves nothing, so it drops only the reports of the
+ * members that it removes.
  */
 export function removalReportersAfter(
   { revocationReporters, membership }: Pick<LinkFacts, 'revocationReporters' | 'membership'>,

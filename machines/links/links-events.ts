@@ -22,7 +22,9 @@ export type NodeChanged = {
 };
 /** The subscriber has just started, and needs an event for each open link. */
 export type LinksSubscribe = { readonly type: 'links.subscribe'; readonly subscriber: Subscriber };
-/** The links in the table were those of a links actor that failed: close them. */
+/**
+ * Tells a new links actor to close the links in its table, because they belonged to its failed predecessor.
+ */
 type LinksInherit = { readonly type: 'links.inherit' };
 /** The node stops: close every link, and accept no more. */
 type LinksClose = { readonly type: 'links.close' };

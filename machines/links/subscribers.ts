@@ -29,7 +29,10 @@ const missedBy: { readonly [Name in Subscriber]: (context: LinksContext) => read
   publisher: heardSoFar,
 };
 
-/** A peer has greeted, so the subscribers with messages of their own may use its link. */
+/**
+ * Tells the subscribers that send their own messages, the reports and the enrolments, that a peer has greeted
+ * and its link is usable.
+ */
 export function announceGreeted({ links }: LinkFacts, link: Pick<LinkRecord, 'linkId'>): LinkStep {
   return link.linkId in links ? sending(toReports(link), toEnrolments(link)) : nothing;
 }
@@ -45,7 +48,10 @@ function greetedLinks({ links }: LinkFacts): readonly LinkRecord[] {
   return Object.values(links).filter(({ greetedAt }) => greetedAt !== null);
 }
 
-/** The peer actor has the hello, which says whether the peer reads reports. */
+/**
+ * The reports actor learns of a link through the link's peer actor, because only that actor has the peer's
+ * hello.
+ */
 function toReports({ linkId }: Pick<LinkRecord, 'linkId'>): LinkEffect {
   return { do: 'peer', linkId, event: { type: 'peer.introduce', to: 'reports' } };
 }
@@ -71,7 +77,10 @@ function linksUp({ links }: LinkFacts): LinkEffect[] {
   );
 }
 
-/** Members whose greeting a new publisher need not wait for, and the newer payloads that they claimed. */
+/**
+ * Tells a new publisher which members have already greeted, and which versions they claimed, so that it need
+ * not wait for them.
+ */
 function heardSoFar(context: LinkFacts): LinkEffect[] {
   const seq = context.membership?.version.seq ?? 0;
   return greetedLinks(context).map((link) => ({

@@ -20,8 +20,8 @@ function trustOf({ members, version, succession }: Membership): TrustSet {
 
 // g[impl membership.trust] g[impl gossip.revocation]
 /**
- * A member accepts the members of the payload in force.
- * Removed members get the notice of their removal first, and then the gate closes for them.
+ * Sets the trust gate to the members of the payload in force. Removed members are told of their removal
+ * before the gate shuts them out.
  */
 export function followMembers(
   { links, membership }: LinkFacts,
@@ -56,7 +56,7 @@ export function closeRevoked(context: LinkFacts): LinkStep {
   return closeLinks(context, closeCodes.ok, 'this node was revoked');
 }
 
-/** Also forgets the peers of the grove. */
+/** Closes all links of a node that leaves its grove, and forgets what it knew of the grove's peers. */
 export function closeLeaving(context: LinkFacts): LinkStep {
   const { effects } = closeLinks(context, closeCodes.ok, leavingReason);
   return { changes: { revocationReporters: [], peerEntries: [], boots: {}, conflicts: {} }, effects };
@@ -75,8 +75,9 @@ export function trustLeader({ membership }: LinkFacts): LinkStep {
 
 // g[impl terms.removed] g[impl removal.still-heard]
 /**
- * A removed node accepts links of its former fellow members and dials them every ten minutes, because one of
- * them may have a newer payload. So may a member that a thief removed before this node.
+ * Sets the trust gate of a removed node. It accepts links from its former fellow members, and dials them
+ * every ten minutes, because one of them may have a newer payload. It also admits members that were removed
+ * earlier: a thief of the leader's key may have removed them too.
  */
 export function trustFormerMembers({ formerMembers, membership }: LinkFacts): LinkStep {
   if (formerMembers.length === 0) return nothing;
@@ -85,8 +86,8 @@ export function trustFormerMembers({ formerMembers, membership }: LinkFacts): Li
 
 // g[impl gossip.stopping]
 /**
- * Closes the trust gate of a stopping node with its own close reason. Members that dial now must not conclude
- * that they were removed.
+ * Closes the trust gate of a stopping node. It refuses with a reason of its own, so that members who dial now
+ * do not conclude that they were removed.
  */
 export function receiveNobody({ membership }: LinkFacts): LinkStep {
   return setGate({ members: [], seq: membership?.version.seq ?? 0, farewell });

@@ -25,8 +25,8 @@ export interface PeerContext extends PeerInput {
   readonly hello: HelloMessage | null;
   readonly aborted: AbortReason | null;
   /**
-   * The link closes in a moment. Further `peer.retire` events are ignored: a second timer of the same id
-   * would outlive the actor.
+   * True once the link is set to close in a moment. Further `peer.retire` events are then ignored, because a
+   * second timer with the same id would outlive the actor.
    */
   readonly isRetiring: boolean;
   readonly closing: { readonly code: number; readonly reason: string };

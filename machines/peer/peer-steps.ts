@@ -36,7 +36,10 @@ export function judgeTheirHello(context: PeerContext, hello: HelloMessage): Hell
   return judgeHello(ours, fingerprint, hello, earlier ?? { our_seq: 0 });
 }
 
-/** A peer that joins names no grove. */
+/**
+ * The grove that a hello names. Null if there is no hello, or if the peer is still joining and so names no
+ * grove.
+ */
 function groveOf(hello: HelloMessage | null): string | null {
   return hello === null || hello.grove_id === nilUuid ? null : hello.grove_id;
 }
@@ -60,7 +63,10 @@ export function refuseHello(context: PeerContext, hello: HelloEvent): PeerStep {
 }
 
 // g[impl gossip.clone]
-/** The peer has this node's key: the node dialled itself, or a second process uses the key. */
+/**
+ * Refuses a peer that has this node's own key. Either the node has dialled itself, or a second process uses
+ * the key.
+ */
 function refuseOurselves({ linkId, fingerprint, boot }: PeerContext, { nonce, at }: HelloEvent): PeerStep {
   const { changes } = closingWith(closeCodes.duplicate, 'this is the node itself');
   if (nonce === boot) return { changes, effects: [] };
@@ -78,14 +84,17 @@ export function greet({ linkId, fingerprint }: PeerContext, { at, ...hello }: He
   return {
     changes: { hello },
     effects: [
-      // A joining node has no use for addresses before the payload that makes it a member.
+      // The tree hears of the greeting first, so that a joining peer gets its payload before any addresses,
+      // which it cannot use until it is a member.
       { do: 'tree', event: { type: 'link.greeted', linkId, hello } },
       { do: 'tell', event: { type: 'peer.greeted', linkId, fingerprint, boot, ...claimed, at } },
     ],
   };
 }
 
-/** A later hello: the payload that the peer holds now, and the push mode it wants. */
+/**
+ * Passes on a later hello, in which the peer announces its current payload and the push mode that it wants.
+ */
 export function hearAnnouncement({ linkId }: PeerContext, hello: HelloMessage): PeerStep {
   return { changes: { hello }, effects: [{ do: 'tree', event: { type: 'link.heard', linkId, hello } }] };
 }
@@ -140,7 +149,9 @@ export function revoke(_context: PeerContext, { version }: PeerRevoke): PeerStep
   return closingWith(closeCodes.revoked, revokedReason(version.seq));
 }
 
-/** Abort reasons after which the link stays, because the peer only postpones a payload. */
+/**
+ * Whether the link stays open after an abort with this reason, because the peer has only postponed a payload.
+ */
 export function isAdvice(reason: AbortReason): boolean {
   return typeof reason === 'object' && reason.other === 'created_in_future';
 }

@@ -15,13 +15,16 @@ export interface PublisherContext {
   ownFingerprint: string;
   current: VersionId | null;
   members: readonly string[];
-  /** Enough members reported, or the time-out expired. From now on only a newer payload delays publishing. */
+  /**
+   * True once enough members have reported or the time-out has expired. From then on, only the report of a
+   * newer payload delays publishing.
+   */
   settled: boolean;
   /** Members that reported since the start. */
   heard: readonly string[];
   /**
-   * Members that reported after a crash, in which they may have lost a payload. Their reports count only if
-   * no member is missing.
+   * The members that reported after a crash, in which they may have lost a payload. Their reports count only
+   * once every other member has reported too.
    */
   recovering: readonly string[];
   /** The newest payload that a member reported. The leader waits for this payload until it is stored here. */
@@ -50,7 +53,10 @@ export function hasHeardEnough(context: PublisherContext): boolean {
   return (context.settled || enough) && !isBehind(context);
 }
 
-/** A payload that the leader took back may have removed a member that reported. */
+/**
+ * Whether every other member has reported. Only current members count, because a payload that the leader got
+ * back from a peer may have removed one that reported.
+ */
 function hasHeardAll({ members, heard, recovering }: PublisherContext): boolean {
   const reported = [...heard, ...recovering].filter((fingerprint) => isListed(members, fingerprint));
   return reported.length >= members.length - 1;

@@ -48,13 +48,16 @@ const { take, on } = interpreter(base).routing<PublisherToSupervisor | PayloadVe
 
 export const publisherSetup = base.extend({
   actions: {
-    /** Bypasses the queue, which is always empty in the state `ready`. */
+    /** Starts on a change at once. It can bypass the queue, which is always empty in the state `ready`. */
     takeAtOnce: on('publish', (_context, event) => changing({ request: steps.requestIn(event) })),
     enqueue: on('publish', ({ queue }, event) => changing({ queue: [...queue, steps.requestIn(event)] })),
     enqueueFounding: on('found', steps.enqueueFounding),
     refuseFull: on(['publish', 'found'], steps.refuseFull),
     withdraw: on('request.withdraw', steps.withdraw),
-    /** The node does not lead. The supervisor stops this actor, and answers the changes that waited. */
+    /**
+     * The takeover was refused, so the node does not lead. The supervisor stops this actor, and answers the
+     * changes that were waiting.
+     */
     dropQueue: take(() => changing({ queue: [] })),
     takeRequest: take(({ queue }) => changing({ request: queue[0] ?? null, queue: queue.slice(1) })),
     requeue: take((context) =>

@@ -66,7 +66,8 @@ export function hear(context: PublisherContext, event: MemberHeard): PublisherSt
 
 // g[impl leader.one-at-a-time]
 /**
- * Ignores late reports about older payloads of our own, because the next draft would use their number again.
+ * Adopts a new current version. A delayed event about an older version is ignored, because the next draft
+ * would otherwise reuse a number.
  */
 export function takeCurrentVersion(
   { current }: PublisherContext,

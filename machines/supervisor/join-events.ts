@@ -26,8 +26,8 @@ export interface ArrivalInput {
 }
 
 /**
- * From the join's own `arrival` actor: the payload has begun to arrive, or goes on at the least rate or
- * faster.
+ * The join's `arrival` actor reports that the payload has begun to arrive, or is still arriving at the
+ * minimum rate or faster.
  */
 export type LinkReceiving = { readonly type: 'link.receiving' };
 

@@ -14,10 +14,13 @@ import type { CandidateJudged, PeerClosed } from '../peer/peer-events.ts';
 
 export interface JoinFailure {
   readonly address: string;
-  /** A dial failure's kind, an abort reason, a close code's name, or why the payload does not fit. */
+  /**
+   * The kind of failure: that of a failed dial, an abort reason, the name of a close code, or the reason why
+   * the payload does not fit.
+   */
   readonly kind: string;
   readonly detail: string;
-  /** The number of a version that does not list this node, where the member has named one. */
+  /** The number of the version that does not list this node, if the member named one. */
   readonly seq?: number;
   readonly isOwnAddress?: true;
 }
@@ -53,7 +56,8 @@ export function joinRefusal(join: FailedJoin): Refusal {
   const has = (...kinds: string[]) => failures.find(({ kind }) => kinds.includes(kind));
   const named = (code: Refusal['code'], message: string): Refusal => ({ code, message, details });
   if (has('below-floor')) return named('requirements_invalid', has('below-floor')?.detail ?? '');
-  // Whatever answered at the leader's private addresses says nothing about the grove.
+  // Another key at one of the leader's addresses counts as no answer: the address may be a private one, at
+  // which an unrelated node answers.
   const isLeaderMissed = failures.every(
     ({ kind }) => silentKinds.includes(kind) || kind === 'wrong_fingerprint',
   );
@@ -105,8 +109,8 @@ export function joinRefusal(join: FailedJoin): Refusal {
 }
 
 /**
- * Whether a member ended the link with `revoked`, or sent a version that does not list this node, after the
- * version `listedSeq`.
+ * Whether a failed join shows that this node was removed after the version `listedSeq`: a member closed the
+ * link with `revoked`, or sent a version that does not list this node.
  */
 export function failedAsRemoved({ details }: Refusal, listedSeq: number): boolean {
   const { failures = [] } = (details ?? {}) as { readonly failures?: readonly JoinFailure[] };

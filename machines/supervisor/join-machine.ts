@@ -28,8 +28,8 @@ export interface JoinInput {
   /** The leader is dialling this node, and has not connected yet. */
   readonly leaderDials?: boolean;
   /**
-   * For a healed member, which waits for no new invitation: an address that refuses the join is not dialled
-   * again.
+   * If set, an address that refuses the join is not dialled again. A healed member uses this, because it is
+   * not waiting for a new invite to spread.
    */
   readonly asksOnce?: boolean;
 }
@@ -133,7 +133,8 @@ export const joinMachine = setup({
     trying: {
       initial: 'choosing',
       after: { joinTimeout: { target: 'failed', actions: 'noteTimeout' } },
-      // Both time-outs measure silence: entering `trying` again restarts them.
+      // The time-outs of the join and of its link measure silence, so progress restarts both by entering
+      // `trying` again.
       on: {
         'link.receiving': { guard: 'awaitsPayload', target: '.linked.awaitingRest', reenter: true },
         'join.dialled': { target: '.linked', actions: 'noteDialled' },
@@ -199,7 +200,10 @@ function remaining({ targets, failures }: JoinContext): JoinContext['targets'] {
   return targets.filter(({ address }) => !failures.some((failure) => failure.address === address));
 }
 
-/** The leader always knows its invitations, so its refusal is final. */
+/**
+ * Whether a member has refused the join, perhaps only because it has not heard of the invite yet. The leader
+ * always knows its invites, so its refusal is final.
+ */
 function hasEarlyRefusal({ targets, failures, leaderFingerprint }: JoinContext): boolean {
   return failures.some(({ address, kind }) => {
     const target = targets.find((candidate) => candidate.address === address);
@@ -208,8 +212,8 @@ function hasEarlyRefusal({ targets, failures, leaderFingerprint }: JoinContext):
 }
 
 /**
- * The first failure of a link is the cause. The close of the link is only its consequence, and is not
- * recorded.
+ * Records the first failure of the join's link, which is the cause. The close that follows is only a
+ * consequence, and is not recorded.
  */
 function failLink(
   { link, failures }: JoinContext,

@@ -20,8 +20,9 @@ export function changeOf({ changing }: SupervisorContext): GroveChange {
 
 // g[impl membership.instead]
 /**
- * A step that answers the request for the next grove ends the change. If it refuses, the answer waits for the
- * return.
+ * Completes each step during a change of groves. If the step answers the request for the next grove with
+ * success, the change ends. If it refuses the request, the refusal is held back until the node has returned
+ * to its old grove.
  */
 export function withChangeOfGroves({ changing }: SupervisorContext, step: SupervisorStep): SupervisorStep {
   if (changing == null || 'changing' in step.changes) return step;

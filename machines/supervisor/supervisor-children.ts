@@ -1,13 +1,13 @@
 /**
- * The children that other layers add to the supervisor. It knows their names and terms, and nothing of their
- * work.
+ * The children that other layers add to the supervisor. The supervisor knows only their names and terms, and
+ * nothing of their work.
  *
- * A vital child is replaced at once, like a service, and its failure counts against the node's restarts. A
- * node publishes and applies versions without the others, so their failures do not count. Without that bound,
- * one that throws at its start would be replaced in an endless loop. So each has its own count of failures in
- * a row, and its replacement waits for a pause that doubles with that count. A replacement that works for
- * `restartForgiven` clears the count. Such a child has at most one timer, and neither runs while the node has
- * given up.
+ * A vital child is replaced at once, like a service, and its failure counts towards the node's limit of
+ * restarts. The node can publish and apply versions without the other children, so their failures do not
+ * count. But a child that throws at its start must not be replaced in an endless loop. So each of them has
+ * its own count of consecutive failures, and is replaced after a pause that doubles with that count. A
+ * replacement that works for `restartForgiven` clears the count. Such a child has at most one timer. While
+ * the node has given up, neither the child nor its timer runs.
  */
 import { backOffMs, errorClass, errorText } from '../../src/node/protocol/index.ts';
 import type { ChildHappened, ChildRequest, ChildrenSet, ChildSettled, ChildTerms } from '../child-events.ts';
@@ -23,7 +23,7 @@ import {
 
 type Choice = (child: ChildTerms, name: string) => boolean;
 
-/** From this many failures in a row on, a child is a problem of the node. */
+/** After this many consecutive failures, a child is reported as a problem of the node. */
 const failuresForProblem = 3;
 
 export function startChildren(context: SupervisorContext, isChosen: Choice): SupervisorEffect[] {
@@ -83,7 +83,7 @@ export function resumeChild(name: string): SupervisorStep {
   return sending({ do: 'spawn-child', name }, { do: 'child-timer', name, next });
 }
 
-/** Without a name: all children. */
+/** Clears the count of failures of the named child, or of all children if no name is given. */
 export function forgiveChild(context: SupervisorContext, name?: string): SupervisorStep {
   return changing({ children: counted(context, name, { failures: 0, error: '' }) });
 }
@@ -117,7 +117,7 @@ export function settleRequest(
   };
 }
 
-/** Refuses the requests that a stopped child has not answered. Without a name: those of all children. */
+/** Refuses the unanswered requests of a stopped child, or those of all children if no name is given. */
 export function loseRequests({ childRequests }: SupervisorContext, name?: string): SupervisorStep {
   const lost = childRequests.filter(({ child }) => child === (name ?? child));
   return {

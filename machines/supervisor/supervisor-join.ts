@@ -1,6 +1,6 @@
 /**
- * The supervisor's part of a join: its beginning, and the operator's answer. A member learns addresses from
- * an invite.
+ * The supervisor's part of a join: it begins the join and answers the operator. A node that is already a
+ * member only learns addresses from an invite.
  */
 import { isListed, type MembershipSummary } from '../../src/node/protocol/index.ts';
 import type { Refusal } from '../../src/node/protocol/types.ts';
@@ -32,8 +32,8 @@ export function joinInput({ join }: SupervisorContext): JoinInput {
   const { pin, targets, callers } = join;
   const isRejoin = callers !== undefined;
   const input = { leaderFingerprint: pin.leaderFingerprint, targets, ...(isRejoin && { asksOnce: true }) };
-  // A healed member may know no address. Its join must not fail as it begins, which would close the link of a
-  // member that has dialled.
+  // A healed member may know no address at all. Its join then waits to be dialled, because failing at once
+  // would close the link of a member that has dialled in.
   return join.leaderDials === true || targets.length === 0 ? { ...input, leaderDials: true } : input;
 }
 
@@ -83,7 +83,9 @@ export function withdrawJoin(context: SupervisorContext): SupervisorStep {
   return giveUpJoin(context, { code: 'requirements_invalid', message, details: { withdrawn: true } });
 }
 
-/** The join machine threw an error, or the node cannot go on. */
+/**
+ * Refuses the join request because the join machine has thrown, or because the node cannot continue the join.
+ */
 export function abandonJoin(context: SupervisorContext): SupervisorStep {
   return giveUpJoin(context, { code: 'internal', message: 'joining failed inside the node: try again' });
 }
@@ -113,8 +115,8 @@ export function isOwnGrove({ membership }: SupervisorContext, { pin }: JoinReque
 
 // g[impl dial.told]
 /**
- * The addresses go into the address book and to the disk, and members without a link are dialled there at
- * once.
+ * Saves the given addresses in the address book and on the disk. Members that have no link are dialled at
+ * them at once.
  */
 export function learnAddresses(
   context: SupervisorContext,
@@ -123,7 +125,8 @@ export function learnAddresses(
   const { membership, input } = context;
   if (membership === null) return nothing;
   const { groveId, leaderFingerprint, members, version, role } = membership;
-  // A follower may have missed the version that lists a new hub.
+  // A follower also accepts addresses of nodes that it does not list, because it may have missed the version
+  // that adds a new hub.
   const rows = configuredRows(event.targets).filter(
     ({ fingerprint }) =>
       fingerprint !== input.ownFingerprint && (role !== 'leader' || isListed(members, fingerprint)),

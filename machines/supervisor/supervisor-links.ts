@@ -52,7 +52,7 @@ export function passWorldChange(
   if (what === 'clock') return sending(clockMoved);
   const { listensOnLoopback } = input;
   return {
-    // A restarted dial loop begins with these addresses.
+    // Keep the new addresses in the input, so that a restarted dial loop begins with them.
     changes: { input: { ...input, ownAddresses } },
     effects: [
       clockMoved,
@@ -118,7 +118,8 @@ export function storeBookRows(
 const formerRowsMax = 64;
 
 /**
- * The rows of current members, and those of the former members that were met last: they may be invited again.
+ * Bounds the address book. It keeps the rows of all current members, and those of the most recently connected
+ * former members, who may be invited again.
  */
 export function boundedBook(
   rows: readonly SavedRow[],

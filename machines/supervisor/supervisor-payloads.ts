@@ -62,7 +62,8 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
     const stored = formerMembers.length > 0 ? [tellTree(membership)] : [];
     return { changes: taken, effects: [...reports, ...stored, tellLinks] };
   }
-  // A leader that took its payload back from a member publishes on top of it.
+  // The publisher must know of this payload, because a leader that got its own payload back from a member
+  // publishes on top of it.
   const toPublisher: SupervisorEffect = {
     do: 'publisher',
     event: { type: 'membership.changed', membership },
@@ -126,8 +127,8 @@ function bookAfter(
 
 // g[impl membership.trust]
 /**
- * Removed members get their notice first, then the trust gate closes, then the remaining peers learn of the
- * new payload.
+ * Tells the tree, the links actor and the dial loop of a new payload. The order matters: removed members get
+ * their notice first, then the trust gate shuts them out, and then the remaining peers learn of the payload.
  */
 function spread(context: SupervisorContext, event: PayloadApplied | PayloadPublished): SupervisorEffect[] {
   const { membership, membersAdded, membersRemoved } = event;
@@ -154,8 +155,8 @@ function spread(context: SupervisorContext, event: PayloadApplied | PayloadPubli
 
 // g[impl removal.sent-nothing-else]
 /**
- * Only the very next version is sent to a removed member: after a gap, the payload may have values set after
- * the removal.
+ * Whether the new version directly follows the previous one. Only then is it sent to a member that it
+ * removes: after a gap, it may contain values that were set after the removal.
  */
 function followsDirectly(
   { membership }: SupervisorContext,
@@ -166,8 +167,8 @@ function followsDirectly(
 
 // g[impl membership.return]
 /**
- * A member that was removed and is invited again waits up to minutes between its dials, so the leader dials
- * it.
+ * Makes the leader dial the members that it has invited again. A removed node waits up to several minutes
+ * between its own dials.
  */
 function fetchBack({ book }: SupervisorContext, event: PayloadPublished): SupervisorEffect[] {
   const { membersAdded, membership } = event;
@@ -218,7 +219,10 @@ function reportReplaced(
 }
 
 // g[impl leader.recovery]
-/** A leader that takes a payload from a member was restored from a backup. */
+/**
+ * Tells operators when a leader has received a newer payload of its own from a member, which means that it
+ * was restored from a backup.
+ */
 export function reportRecovered(context: SupervisorContext, event: PayloadApplied): SupervisorStep {
   if (context.membership?.role !== 'leader' || event.membership.role !== 'leader' || event.revokesUs)
     return nothing;
@@ -234,7 +238,7 @@ export function reportRejected(_context: SupervisorContext, event: PayloadReject
       event: { type: 'grove.payload-rejected', peer_fp: fingerprint, reason: abortReasonText(reason) },
     },
   ];
-  // A bad signature says nothing about the payload whose hash was named.
+  // A payload with a bad signature must not block its hash, because the genuine payload has the same hash.
   if (hash !== '' && reason !== 'signature_invalid') {
     const forMs = event.setAside ? null : refusedPayloadMs;
     effects.push({ do: 'tree', event: { type: 'payload.refused', hash, forMs } });
@@ -243,7 +247,7 @@ export function reportRejected(_context: SupervisorContext, event: PayloadReject
 }
 
 // g[impl gossip.fork]
-/** Every member reports a fork. The leader's next publish resolves the fork. */
+/** Tells operators of a fork. The leader also republishes, because its next version resolves the fork. */
 export function reportFork(context: SupervisorContext, event: ForkDetected): SupervisorStep {
   const { seq, hashes, fingerprint } = event;
   const effects: SupervisorEffect[] = [

@@ -28,8 +28,8 @@ export function overridesMembers({ change }: Pick<Publish, 'change'>): boolean {
 
 // g[impl removal.no-take-over]
 /**
- * One member's report of the removal is enough: the operator can override it, and a wrong takeover undoes
- * later changes.
+ * Whether this node is revoked, or some member says so. One report is enough to refuse a takeover, because
+ * the operator can override the refusal, whereas a wrong takeover undoes later changes.
  */
 export function knowsOfRemoval({ revoked, revocationReporters }: SupervisorContext): boolean {
   return revoked || revocationReporters.length > 0;
@@ -90,7 +90,7 @@ export function hearsOfRemoval({ revocationReporters }: SupervisorContext, event
   return reporters?.some((reporter) => !revocationReporters.includes(reporter)) ?? false;
 }
 
-/** The leader hands the grove over to this node. */
+/** Whether the leader is handing the grove over to this node. */
 export function isNext(membership: Membership | null, ownFingerprint: string): boolean {
   return membership?.succession?.next === ownFingerprint;
 }

@@ -14,24 +14,27 @@ import { expectType } from '../expect-type.ts';
 import { unprovidedAction, unprovidedActor } from '../unprovided.ts';
 
 export interface TokenJoinContext {
-  /** Why the node is no member yet. Null before the first failure. */
+  /** Why the node is not a member yet. Null before the first failure. */
   readonly problem: string | null;
   readonly failures: number;
   readonly refusals: number;
-  /** Before the next try. */
+  /** The pause before the next try. */
   readonly pauseMs: number;
 }
 
 export type TokenReading =
   | { readonly type: 'token.read' }
   | { readonly type: 'token.unfit'; readonly detail: string }
-  /** The node is a member, or has left the token's grove. */
+  /** The token is not needed, because the node is already a member or has left the token's grove. */
   | { readonly type: 'token.needless' };
 
 export type TryFailed = {
   readonly type: 'try.failed';
   readonly detail: string;
-  /** Only an operator can change the answer. Otherwise the leader was not reached, or was busy. */
+  /**
+   * True if the leader refused the node, which only an operator can change. False if the leader was busy or
+   * could not be reached.
+   */
   readonly isRefusal: boolean;
   /** A random number from 0 to 1, for the jitter of the pause. */
   readonly chance: number;
@@ -41,14 +44,18 @@ export type TokenJoinEvent =
   TokenReading | TryFailed | { readonly type: 'token.admitted' } | { readonly type: 'token.joined' };
 
 export interface TokenWarning {
-  /** `retry` goes only to the log. The other warnings must reach a program that has no log too. */
+  /**
+   * The kind of warning. `retry` is only logged, but the other kinds must also reach a program that has no
+   * log.
+   */
   readonly about: 'unfit' | 'retry' | 'refusal' | 'delay';
   readonly problem: string | null;
   readonly pauseMs: number;
 }
 
 /**
- * An operator who watches a machine start admits it within the first hour. Later the machine spares its line.
+ * The node retries quickly for this many refusals, which is about an hour: an operator who watches a machine
+ * start admits it within that time. After that, the node retries rarely to save traffic.
  */
 const eagerRefusalsMax = 60;
 
