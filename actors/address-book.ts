@@ -2,7 +2,7 @@
 import type { SnapshotFrom } from 'xstate';
 import type { supervisorMachine } from '../machines/supervisor/supervisor-machine.ts';
 
-/** By fingerprint. */
+/** The dial loop's address book, with one row for each fingerprint. */
 export function bookOf({ children }: SnapshotFrom<typeof supervisorMachine>) {
   const dialLoop = children.dialLoop?.getSnapshot();
   return dialLoop !== undefined && 'context' in dialLoop && 'book' in dialLoop.context

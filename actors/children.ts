@@ -16,7 +16,8 @@ import { actorOfEachSystem } from './per-node.ts';
 type Table = Map<string, Child & { readonly logic: AnyActorLogic }>;
 
 /**
- * By `children` of a supervisor's input, because it starts them before it can find the resources of its node.
+ * The table of each node, keyed by the `children` object of its supervisor's input. It cannot be one of the
+ * node's resources, because the supervisor starts its children before those are available.
  */
 const tables = new WeakMap<object, Table>();
 
@@ -29,8 +30,8 @@ export function openTable(children: Children) {
 }
 
 /**
- * Adds children to a running node, for actors that use parts which are made from that node. `close` stops
- * them, so that they can end before those parts.
+ * Adds children to a running node. This is for actors that depend on parts which can only be built once the
+ * node exists. `close` stops the children, so that they end before those parts do.
  */
 export function supervise(supervisor: AnyActorRef, rows: Children): { close(): void } {
   const children = addRows(tableOf(supervisor.getSnapshot().context), rows);
@@ -40,8 +41,8 @@ export function supervise(supervisor: AnyActorRef, rows: Children): { close(): v
 }
 
 /**
- * The supervisor's actions. The casts are needed because the table's actors are not among the children that
- * it declares.
+ * The supervisor's actions that start the table's children and send them news. The casts are needed because
+ * the supervisor does not declare these actors among its children.
  */
 export const childActions = {
   spawnChild: enqueueActions(({ enqueue, context }, { name, ...start }: ChildStart & { name: string }) => {

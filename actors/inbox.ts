@@ -2,7 +2,7 @@
  * Turns timers and the callbacks of ports into events of a callback actor.
  *
  * XState supervises only the code that runs in an actor's step. A throw in a timer or in a port's callback
- * would pass every parent and end the process. So both only send an event to their actor, and their handler
+ * would bypass every parent and end the process. So both only send an event to their actor, and their handler
  * runs in the step for that event: never in the middle of another step of the actor, never after the actor's
  * end, and a throw fails the actor.
  *
@@ -81,7 +81,8 @@ export class Inbox {
   }
 
   /**
-   * A callback for a port. If the port calls it during a step of the actor, `handle` runs after that step.
+   * Wraps `handle` as a callback for a port, so that it runs as a step of the actor. If the port calls it
+   * during another step, `handle` runs after that step.
    */
   callback<Values extends readonly unknown[]>(
     type: string,
@@ -120,25 +121,25 @@ export class Inbox {
   }
 }
 
-/** For code that works on behalf of a `callbackActor`. */
+/** Returns the inbox of a `callbackActor`, for code that works on that actor's behalf. */
 export function inboxOf(actor: AnyActorRef): Inbox {
   return inboxes.get(actor) ?? unsupervisedInbox();
 }
 
 /**
- * For a resource that outlives actors. Each event goes to the `callbackActor` that `find` returns then, so a
- * timer survives a replacement.
+ * An inbox for a resource that outlives actors. Each event goes to the `callbackActor` that `find` returns at
+ * that moment, so a timer survives the replacement of that actor.
  */
 export function lastingInbox(find: () => AnyActorRef | undefined): Inbox {
   return new Inbox((type, handle) => sendHandled(find(), type, handle));
 }
 
-/** For a part that runs outside a node, as in a test. Handlers are called directly. */
+/** An inbox for code that runs outside a node, as in a test. It calls the handlers directly. */
 export function unsupervisedInbox(): Inbox {
   return new Inbox((_type, handle) => handle());
 }
 
-/** An event for a `callbackActor`, in whose step `handle` runs. */
+/** Creates an event that makes a `callbackActor` run `handle` in its step. */
 export function handledEvent(type: string, handle: () => void): EventObject {
   const event = { type };
   handlers.set(event, handle);

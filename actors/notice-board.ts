@@ -13,7 +13,10 @@ import { memoized, type RelayFacts, type TreeState } from '../src/node/protocol/
 
 type System = AnyActorRef['system'];
 
-/** By the name of the writer. The tree and the reports have no notice before their first step. */
+/**
+ * The notices, each under the name of the actor that posts it. Those of the tree and the reports are
+ * undefined until their first step.
+ */
 export interface Notices {
   supervisor: LifeNotice;
   links: LinksNotice;

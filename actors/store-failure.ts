@@ -49,8 +49,8 @@ export function storeFailureDetail(error: unknown): string {
 }
 
 /**
- * Reads a note for a part that goes on while the database is damaged. Empty while it cannot be read, which is
- * a problem of `status`.
+ * Reads a note for code that has to keep working while the database is damaged. If the store fails, it
+ * returns the note's default value, and `status` reports the failure.
  */
 export function noteOf<Value>(store: Pick<NotesAccess, 'note'>, note: Note<Value>): Value {
   return whenStoreFails(

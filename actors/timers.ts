@@ -23,7 +23,10 @@ export class Timer {
     return this.#armed.has(this);
   }
 
-  /** Replaces the earlier setting. `handle` runs in the actor's step for the timer's event. */
+  /**
+   * Sets the timer, and cancels any earlier time-out. `handle` runs in the actor's step for the timer's
+   * event.
+   */
   set(delayMs: number, handle: () => void): void {
     this.clear();
     this.#armed.add(this);
@@ -38,7 +41,7 @@ export class Timer {
   }
 }
 
-/** An actor's delayed event to itself. Returns how to cancel it. */
+/** Makes an actor send an event to itself after a delay. Returns a function that cancels the event. */
 export function raiseLater(clock: Clock, self: AnyActorRef, event: EventObject, delayMs: number): () => void {
   const timeout = clock.setTimeout(() => sendFrom(self, self, event), delayMs);
   return () => clock.clearTimeout(timeout);
@@ -49,7 +52,7 @@ export function nextTurn(clock: Clock): Promise<void> {
   return delay(clock, 0);
 }
 
-/** For a caller outside the actors. */
+/** Resolves after the delay. It is for code outside the actors, which has no inbox. */
 export function delay(clock: Clock, delayMs: number): Promise<void> {
   return new Promise((resolve) => clock.setTimeout(() => resolve(), delayMs));
 }

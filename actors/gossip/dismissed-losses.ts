@@ -9,7 +9,10 @@ import { orWarning } from '../store-failure.ts';
 import type { Reporter } from './reporter.ts';
 
 // g[impl healing.dismissed]
-/** The ids for the field `dismissed` of this node's report. */
+/**
+ * On the leader: the ids of the dismissed losses that their members do not yet report as dismissed. They go
+ * into the field `dismissed` of the leader's report.
+ */
 export function unreportedDismissals(
   { membership, fingerprint, known }: RelayState,
   reporter: Reporter,
@@ -21,7 +24,10 @@ export function unreportedDismissals(
   });
 }
 
-/** Returns whether the note has changed. After a failed write, the leader's next report tries again. */
+/**
+ * Marks this member's loss as dismissed if the leader's report says so, and returns whether the stored note
+ * has changed. A failed write is repeated at the leader's next report.
+ */
 export function noteDismissal({ ports: { store }, log }: Needs<'log', 'store'>, relay: RelayState): boolean {
   return orWarning(log, 'the dismissal of a loss could not be stored', false, () => {
     const healing = store.note(healingNote);

@@ -14,8 +14,8 @@ const keptMax = 2 * attachedTroublesMax;
 
 // g[impl report.reason]
 /**
- * An unchanged reason keeps its seal. A new seal has new random bytes, and would make every report look like
- * news.
+ * Returns a function that seals a reason for the leader, and reuses the seal while the reason is unchanged.
+ * Each new seal has new random bytes, which would make every report look changed.
  */
 export function reasonSeals(
   ports: Pick<GrovePorts, 'signer' | 'random'>,

@@ -1,6 +1,6 @@
 /**
- * Actor logic around a pure function from state and event to state and outputs. The tree and the reports have
- * no states to draw, so they are no statecharts.
+ * Wraps a pure function from state and event to state and outputs as an XState actor. The tree and the
+ * reports use this in place of a statechart, because they have no states worth drawing.
  */
 import type { ActorLogic, AnyActorRef, AnyActorScope, EventObject, Snapshot } from 'xstate';
 import type { Clock } from '../../src/node/ports/index.ts';
@@ -20,7 +20,9 @@ interface Reducer<State, Event, Input, Output> {
   step(state: State, event: Event, scope: ReducerScope): ReducerStep<State, Output>;
   /** Posts the shared part of the state on the notice board. */
   share?(state: State, scope: ReducerScope): void;
-  /** Runs when the state after the step is in force, as the sends of a statechart do. */
+  /**
+   * Carries out one output. Like the sends of a statechart, it runs after the step's new state is in force.
+   */
   carryOut(output: Output, state: State, scope: ReducerScope): void;
 }
 
@@ -92,14 +94,14 @@ export class NamedTimers {
     return resourcesOf(this.#self.system).ports.clock;
   }
 
-  /** For the inspector. */
+  /** The timers that are set, for display in the inspector. */
   get armed(): Iterable<{ readonly type: string; readonly firesAt: number }> {
     return this.#armed.values();
   }
 
   /**
-   * Replaces the timer of this name. `longerMs` is asked when it is due, and postpones it unless it answers
-   * 0.
+   * Sets the timer with this name, and replaces any earlier one. When the timer is due, `longerMs` is called,
+   * and a result above 0 postpones the timer by that long.
    */
   set<Event extends EventObject>(name: string, event: Event, delayMs: number, longerMs?: () => number): void {
     this.clear(name);

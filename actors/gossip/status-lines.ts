@@ -24,16 +24,19 @@ const noLines = '[]';
 export class StatusLines {
   readonly #ports: Pick<GrovePorts, 'clock' | 'signer' | 'random'>;
   readonly #part: () => ReportPart;
-  /** This node's lines as JSON, as they were printed, and as the leader may see them. */
+  /**
+   * This node's status lines: `printed` is the JSON of what the apps printed, and `lines` has the secrets
+   * hidden for the leader.
+   */
   #own = { printed: noLines, lines: [] as readonly StatusLine[] };
   /**
-   * Those of the last report. Unchanged lines keep their seal, because a new one has new random bytes and
-   * would cross every link again.
+   * The lines in the last report, with their seal. Unchanged lines keep that seal, because a new one has new
+   * random bytes and would have to cross every link again.
    */
   #reported = { printed: noLines, leaderKey: null as string | null, sealed: null as string | null };
   /** When the lines last caused a report, by the monotonic clock. */
   #causedMs = Number.NEGATIVE_INFINITY;
-  /** By author. Opening a seal takes about a millisecond. */
+  /** A cache of the opened lines of each member, because opening a seal takes about a millisecond. */
   readonly #opened = new Map<string, { readonly sealed: string; readonly lines: readonly StatusLine[] }>();
 
   constructor(ports: Pick<GrovePorts, 'clock' | 'signer' | 'random'>, part: () => ReportPart) {
@@ -46,14 +49,20 @@ export class StatusLines {
   }
 
   // g[impl report.status-paced]
-  /** Whether a report must be made for the lines alone. After a true answer, none is made for an hour. */
+  /**
+   * Whether changed lines alone should cause a report now. Once it has returned true, it returns false for an
+   * hour.
+   */
   claimReport(): boolean {
     const isDue = this.mayCauseReport && this.#present().printed !== this.#reported.printed;
     if (isDue) this.#causedMs = this.#ports.clock.monotonicMs();
     return isDue;
   }
 
-  /** For the report that is being made. Null without lines. */
+  /**
+   * Seals the current lines for the report that is being made. Returns null if there are no lines, or if the
+   * leader's key is unknown.
+   */
   sealFor(leaderKey: string | null): string | null {
     const { signer, random } = this.#ports;
     const { printed, lines } = this.#present();
@@ -67,7 +76,7 @@ export class StatusLines {
     return this.#reported.sealed;
   }
 
-  /** The lines of a member by its report, or this node's present ones. */
+  /** The status lines in a member's report. For this node itself, it returns the current lines. */
   of(author: string, report: Report): readonly StatusLine[] {
     const { signer } = this.#ports;
     if (author === signer.fingerprint) return this.#present().lines;
@@ -82,7 +91,10 @@ export class StatusLines {
   }
 
   // g[impl report.status]
-  /** No line leaves a node that cannot read its secrets. */
+  /**
+   * This node's current status lines. There are none if the store fails, because the node then cannot read
+   * the secrets that it has to hide.
+   */
   #present() {
     return whenStoreFails(
       () => {

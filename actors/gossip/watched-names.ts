@@ -15,11 +15,14 @@ export class WatchedNames {
   begunCount = 0;
   /** The names of each watcher. */
   readonly #watchers = new Set<readonly string[]>();
-  /** Undefined until the first watcher. */
+  /** The names that reports currently list. Undefined until the first watcher is added. */
   #listed: readonly string[] | undefined;
   #shrunkMs: readonly number[] = [];
 
-  /** Adds a watcher, and returns the function that ends it. `changed` is called after each of the two. */
+  /**
+   * Adds a watcher, and returns the function that removes it. `changed` is called after the addition and
+   * after the removal.
+   */
   add(names: readonly string[], changed: () => void): () => void {
     const watcher = [...names];
     this.#watchers.add(watcher);
@@ -37,7 +40,10 @@ export class WatchedNames {
   }
 
   // g[impl trial.watched-names]
-  /** The names for a report that is made now. One name above the bound shows that there are too many. */
+  /**
+   * The names to list in a report that is made now. If there are too many, the list has one name more than
+   * the limit, which tells the leader so.
+   */
   list(nowMs: number): readonly string[] | undefined {
     if (this.#listed === undefined) return undefined;
     const watched = new Set([...this.#watchers].flat());

@@ -17,8 +17,8 @@ import type { Needs } from '../node-resources.ts';
 
 // g[impl membership.join-silent]
 /**
- * Tells the join once that the payload makes progress. The join then starts its time-outs and this actor
- * again.
+ * An actor that tells the join, once, that its payload is making progress. The join then restarts its
+ * time-outs and this actor.
  */
 export function arrivalActor({ links, ports: { clock } }: Needs<'links', 'clock'>) {
   return callbackActor<{ type: string }, ArrivalInput>(({ input: { linkId, part }, sendBack, inbox }) => {
@@ -39,8 +39,8 @@ export function arrivalActor({ links, ports: { clock } }: Needs<'links', 'clock'
 
 // g[impl gossip.ask-one]
 /**
- * For the timer of a request over this link: how much longer to wait, in milliseconds. 0 when the link is
- * silent.
+ * Returns a function that tells the timer of a request over this link how many more milliseconds to wait. The
+ * answer is 0 when the link is silent.
  */
 export function whileAnswering(link: Link, clock: Clock): () => number {
   const first = countOf(link, clock);
@@ -56,8 +56,8 @@ export function whileAnswering(link: Link, clock: Clock): () => number {
 
 // g[impl gossip.pull]
 /**
- * Like `whileAnswering`, for an eager link without a request: waits only while a line is unfinished. The
- * waits double, so that on a fast line a graft is hardly delayed.
+ * Like `whileAnswering`, but for a payload that an eager link pushes without a request. It waits only while a
+ * line is still arriving. The waits start short and double, so that a graft is hardly delayed on a fast line.
  */
 export function whilePushing(link: Link, clock: Clock): () => number {
   const sinceMs = clock.monotonicMs();

@@ -1,10 +1,10 @@
 /**
  * This node's part in diagnoses: it asks as the leader, forwards as a hub, and answers as the member. A ping
- * is the first half of one. `src/node/protocol/wire/diagnosis.ts` has the four steps.
+ * is the first half of a diagnosis. `src/node/protocol/wire/diagnosis.ts` defines the four steps.
  *
- * What must always hold: a node takes each step of an exchange once, in order, signed by its author, and from
- * its neighbour on the route. So no member can make a hub send anything that the leader did not ask for. The
- * plain output is in no event, because the inspector shows events.
+ * What must always hold: a node accepts each step of an exchange only once, in order, with its author's
+ * signature, and from its neighbour on the route. So no member can make a hub send anything that the leader
+ * did not ask for. No event contains the unencrypted output, because the inspector shows events.
  */
 
 import { sendFrom } from '../../machines/index.ts';
@@ -39,7 +39,7 @@ interface DiagnosisSource {
 const noApps: DiagnosisSource = { run: (_, done) => done({ ok: false, reason: 'no-app' }), cancel: () => {} };
 
 interface Exchange {
-  /** The step that this node sent or took last. */
+  /** The last message of the exchange that this node sent or accepted. */
   readonly last: DiagnosisMessage;
   readonly timer: Timer;
 }
@@ -91,7 +91,8 @@ export function diagnosesActor(
       const reply = (step: DiagnosisMessage['step'], body: string) =>
         send(signDiagnosis(message, step, body, signer));
       note(message);
-      // The exchange is still completed, so that the nodes on the route can free its state.
+      // A ping succeeds as soon as the challenge arrives. The exchange is still completed, so that the nodes
+      // on the route can free its state.
       if (message.step === 'challenge' && message.app === signOfLife)
         settle(message.id, { ok: false, reason: 'no-app' });
       if (message.step === 'open') reply('challenge', random.uuid());
@@ -103,7 +104,10 @@ export function diagnosesActor(
       else settle(message.id, openDiagnosis(message, signer) ?? { ok: false, reason: 'lost' });
     }
 
-    /** Without a link the message is lost, and the leader's timer ends the exchange. */
+    /**
+     * Sends a message to the next hop. If there is no link to it, the message is lost, and the leader's timer
+     * ends the exchange.
+     */
     function send(message: DiagnosisMessage): void {
       note(message);
       relay.send(message);

@@ -1,10 +1,10 @@
-/** One dial, or one probe, of one address as an actor. */
+/** The actors that dial or probe a single address. */
 import type { AddressProbed, AddressToAttempt, DialAddressInput } from '../../machines/dial/dial-events.ts';
 import { type PeerTarget, parseNamedAddress } from '../../src/node/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 
-/** Stopping the actor cancels the dial. */
+/** Dials one address. Stopping the actor cancels the dial. */
 export function dialerActor({ ports, links }: Needs<'links', 'transport'>) {
   return callbackActor<{ type: string }, DialAddressInput>(({ input, sendBack, inbox }) => {
     const { address, fingerprint } = input;
@@ -32,8 +32,8 @@ export function dialerActor({ ports, links }: Needs<'links', 'transport'>) {
 }
 
 /**
- * Probes from a new source port, so that no mapping of a NAT or firewall helps. The probe ends by itself
- * within seconds.
+ * Tests whether a peer can be dialled. The probe uses a new source port, so that no existing mapping in a NAT
+ * or firewall helps it. It ends by itself within seconds.
  */
 export function proberActor({ ports: { transport } }: Needs<never, 'transport'>) {
   return callbackActor<{ type: string }, PeerTarget>(({ input, sendBack }) => {

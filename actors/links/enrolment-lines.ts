@@ -37,7 +37,7 @@ export function enrolmentsActor({ enrolments, links }: EnrolmentNeeds) {
 
 export class WiredEnrolmentLines implements EnrolmentLines {
   readonly grove: EnrolmentLines['grove'];
-  /** By link. */
+  /** The greeted peers, by link id. */
   readonly #peers = new Map<string, EnrolmentPeer>();
   readonly #listeners = new Set<EnrolmentListener>();
 
@@ -61,7 +61,7 @@ export class WiredEnrolmentLines implements EnrolmentLines {
     for (const listener of this.#listeners) listener.greeted(peer);
   }
 
-  /** Ignores a message that precedes the greeting. */
+  /** Passes a peer's message to the listeners. A message that arrives before the greeting is ignored. */
   heard(linkId: string, message: EnrolmentMessage): void {
     const peer = this.#peers.get(linkId);
     if (peer !== undefined) for (const listener of this.#listeners) listener.heard(peer, message);

@@ -20,8 +20,8 @@ import { orWarning } from '../store-failure.ts';
 
 // g[impl dial.introduction]
 /**
- * Asks at one address. The applier judges the version like that of any peer, so the stranger gains no trust
- * here: it becomes a member only when its version is in force.
+ * Asks whichever node answers at one address for its version. The applier judges that version like one from
+ * any peer, so the unknown node gains no trust here: it counts as a member only once its version is in force.
  */
 export function introductionActor(needs: Needs<'work' | 'cache', 'transport' | 'signer'>) {
   const { work } = needs;
@@ -35,7 +35,7 @@ export function introductionActor(needs: Needs<'work' | 'cache', 'transport' | '
         if (!read.ok || read.value.type !== 'version') return;
         const message = read.value;
         if (!listsBoth(message.payload, signer.fingerprint, fingerprint)) return;
-        // No link has this id, so nobody answers the stranger.
+        // The candidate's `linkId` belongs to no link, so the unknown node gets no answer.
         const candidate: Candidate = { type: 'candidate', linkId: self.id, fingerprint, boot: null, message };
         sendFrom(self, system.get(applierName), candidate);
       };
@@ -56,7 +56,10 @@ export function introductionActor(needs: Needs<'work' | 'cache', 'transport' | '
   );
 }
 
-/** Judges the roster of a node that wants to send a payload above the default size. */
+/**
+ * Checks the roster of a node that wants to send a payload above the default size, and returns the capacity
+ * that the roster proves.
+ */
 export function capacityOfRoster(
   needs: Needs<'cache', 'signer'>,
   system: AnyActorRef['system'],
@@ -71,8 +74,8 @@ export function capacityOfRoster(
 
 // g[impl dial.introduction]
 /**
- * Shows the version in force to the members that it lists. The trust gate alone would let former members in.
- * Returns how to stop.
+ * Offers the version in force to any node that asks, provided that this version lists it. The trust gate
+ * alone is not enough, because it may admit former members. Returns a function that ends the offer.
  */
 export function offerIntroductions(
   needs: Needs<'cache' | 'log', 'transport' | 'store'>,

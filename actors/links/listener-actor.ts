@@ -26,7 +26,10 @@ export function listenerActor(
       /** Former members, with the number of the first payload here that did not list them. */
       let removedAt: ReadonlyMap<string, number> = new Map();
 
-      /** A link that this actor fails to hand on is closed, so that its peer dials again. */
+      /**
+       * The link that this actor is handing on right now. If the actor fails meanwhile, its clean-up closes
+       * the link, so that the peer dials again.
+       */
       let unclaimed: Link | null = null;
 
       const accept = (link: Link) => {
@@ -60,8 +63,8 @@ export function listenerActor(
         links.delete(linkId);
       };
       // g[impl membership.supervision]
-      // A link gets its peer actor in the turn in which it opens. One without was dropped by an actor that
-      // failed meanwhile.
+      // Closes links that have no peer actor. A link gets its peer actor in the same turn in which it opens,
+      // so such a link was dropped by an actor that failed.
       const rejectOwnerless = () => {
         for (const linkId of [...links.keys()])
           if (system.get(peerName(linkId)) === undefined)
@@ -82,11 +85,12 @@ export function listenerActor(
         removedAt = new Map(former.map(({ fingerprint, removedAtSeq }) => [fingerprint, removedAtSeq]));
         transport.setTrust((fingerprint, address) => {
           if (isListed(members, fingerprint)) return null;
-          // Without members this node has left its grove: the close code must not blame the peer.
+          // An empty list of members means that this node has left its grove, so the close code must not
+          // blame the peer.
           if (members.length === 0) return { code: closeCodes.ok, reason: 'this node takes no links now' };
           const seq = removedAt.get(fingerprint);
-          // Only a new connection shows that a machine runs: the link of a dead one stays open until its
-          // time-out.
+          // Only a new connection shows that a former member's machine is running. An existing link does not,
+          // because the link of a dead machine stays open until its time-out.
           if (seq !== undefined && address !== undefined) formerCalled(fingerprint);
           // g[impl terms.removed]
           if (seq !== undefined && admitsFormer) return null;
@@ -108,12 +112,12 @@ export function listenerActor(
 }
 
 const lookEveryMs = 15_000;
-/** Longer than the delay of a timer on a busy machine. */
+/** A smaller jump of the clocks is ignored, because a timer on a busy machine can be that late. */
 const jumpMs = 5_000;
 
 /**
- * Notices that the machine slept, that its clock was set, or that its network changed, by looking now and
- * then. Each look ends with `looked`.
+ * Checks at regular intervals whether the machine has slept, its clock was set, or its network has changed.
+ * It calls `looked` after each check.
  */
 function watchWorld(
   { clock, host }: { readonly clock: Clock; readonly host: Host },
@@ -133,8 +137,8 @@ function watchWorld(
     const monotonicPassed = clock.monotonicMs() - monotonic;
     wall += wallPassed;
     monotonic += monotonicPassed;
-    // The monotonic clock stands still in sleep on some systems and runs on in others: then the timer is
-    // late.
+    // During sleep, the monotonic clock stops on some systems, so that the wall clock gets ahead of it. On
+    // others it keeps running, so that the timer fires late.
     if (wallPassed - monotonicPassed > jumpMs || monotonicPassed > lookEveryMs + jumpMs) changed('slept');
     else if (monotonicPassed - wallPassed > jumpMs) changed('clock');
     const state = host.networkState();

@@ -38,7 +38,7 @@ export class PayloadSender {
     else this.#write(wanted, { needsSlot: true });
   }
 
-  /** The link has drained, or a slot is free. */
+  /** Sends the held payload. It is called when the link has drained or a send slot has become free. */
   readonly sendHeld = (): void => {
     const held = this.#held;
     this.#held = null;
@@ -46,8 +46,8 @@ export class PayloadSender {
   };
 
   /**
-   * Before a close: the held payload goes behind the unsent bytes, or is dropped if it needs a slot and gets
-   * none.
+   * Called before the link closes. The held payload is queued behind the unsent bytes, or is dropped if it
+   * needs a send slot and none is free.
    */
   sendLast(options: { readonly needsSlot: boolean }): void {
     if (this.#held !== null) this.#write(this.#held, options);
@@ -57,8 +57,8 @@ export class PayloadSender {
   #write(wanted: SendVersion, { needsSlot }: { readonly needsSlot: boolean }): void {
     const { link, wire, cache, slots, inbox } = this.#parts;
     const payload = cache.get(wanted);
-    // The line of an old payload may be evicted from memory. The tree has already sent its successor to this
-    // link.
+    // An old payload may have been evicted from the cache. It can be skipped, because the tree has already
+    // sent its successor to this link.
     if (payload === null) return;
     const { line, size } = this.#lineOf(payload, wanted);
     if (needsSlot && !slots.ask(link.id, size, inbox.callback('slot.freed', this.sendHeld))) {
@@ -70,7 +70,10 @@ export class PayloadSender {
     if (!wire.hasEnded && link.waitingBytes > 0) slots.take(link, size);
   }
 
-  /** A patch from the peer's version where there is one, and else the whole payload. */
+  /**
+   * The line to send, and its size: a patch from the peer's version if there is one, and otherwise the whole
+   * payload.
+   */
   #lineOf(payload: CachedPayload, { base, baseSeq = 0 }: SendVersion) {
     const { cache } = this.#parts;
     const patch = base === null ? null : cache.patchFrom({ seq: baseSeq, hash: base }, payload);

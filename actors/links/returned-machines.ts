@@ -14,10 +14,13 @@ import type { Needs } from '../node-resources.ts';
 import { lastRemovedNote } from '../payloads/commit.ts';
 import { noteOf, orWarning } from '../store-failure.ts';
 
-/** The newest first. */
+/** The replaced machines that have tried to connect, newest first. */
 const returnedNote = declareNote<readonly ReturnedMachine[]>('returnedMachines', []);
 
-/** A refused machine tries again and again, and each new time costs a write and a report. */
+/**
+ * A refused machine keeps trying to connect. It is noted at most this often, because each update costs a
+ * write and a report.
+ */
 const notedEveryMs = 60 * 60_000;
 
 // g[impl report.returned]
@@ -35,7 +38,8 @@ export function noteReturnedMachine(
   const isFresh = ({ atMs }: ReturnedMachine) => Math.abs(clock.now() - atMs) < notedEveryMs;
   if (noted.some((one) => one.former === former && isFresh(one))) return false;
   const others = noted.filter((one) => one.former !== former);
-  // More machines than the note holds must not displace each other with every attempt.
+  // If the note is full of recent entries, leave it alone. Otherwise the machines would displace each other
+  // at every attempt.
   if (others.filter(isFresh).length >= returnedMachinesMax) return false;
   return orWarning(log, 'the return of a replaced machine could not be stored', false, () => {
     const label = store.note(lastRemovedNote).findLast(({ fp }) => fp === fingerprint)?.label;

@@ -10,7 +10,10 @@ import type { DiagnosisMessage, RunMessage } from '../../src/node/protocol/index
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
 
-/** `pathOf` gives the route in the direction of a message: its author first. */
+/**
+ * Returns the functions with which an actor accepts and forwards routed messages. `pathOf` gives the route in
+ * a message's direction of travel, with its author first.
+ */
 export function openRouteRelay<Message extends DiagnosisMessage | RunMessage>(
   { links, ports }: Needs<'links', 'signer'>,
   self: AnyActorRef,
@@ -23,7 +26,10 @@ export function openRouteRelay<Message extends DiagnosisMessage | RunMessage>(
     return path[path.indexOf(ports.signer.fingerprint) + offset];
   }
 
-  /** The caller verifies the author's signature, after its own cheaper checks. */
+  /**
+   * Whether the message is on a route of this node's leader, and came from the previous node on that route.
+   * The caller still has to verify the author's signature, after its own cheaper checks.
+   */
   function isOnRoute(linkId: string, message: Message): boolean {
     const { membership, revoked } = noticesOf(system).supervisor;
     if (membership === null || revoked || message.route[0] !== membership.leaderFingerprint) return false;
@@ -32,8 +38,8 @@ export function openRouteRelay<Message extends DiagnosisMessage | RunMessage>(
   }
 
   /**
-   * Drops the message without a link to the next hop, or when that link has more than `waitingBytesMax` to
-   * send.
+   * Sends the message to the next hop. It is dropped if there is no link to that hop, or if the link has more
+   * than `waitingBytesMax` left to send.
    */
   function send(message: Message, waitingBytesMax = Number.POSITIVE_INFINITY): void {
     const next = neighbourOf(message, 1);

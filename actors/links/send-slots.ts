@@ -15,13 +15,13 @@ import type { Timer } from '../timers.ts';
 
 export const waitingPayloadsMax = 32;
 export const waitingBytesMax = 64 * 1_048_576;
-/** While links wait for a slot, the holders' progress is measured over this time. */
+/** While links wait for a slot, the progress of the links that hold one is measured at this interval. */
 export const slotLookMs = 30_000;
 
 assert(waitingPayloadsMax * versionLineBytesMax <= waitingBytesMax, 'the whole payloads fit the bytes');
 assert(2 * highestLimits.lineBytesMax <= waitingBytesMax, 'payloads of the highest capacity get slots');
 
-/** The line of a payload, whole or as a patch. */
+/** The size of a payload's line, and whether it counts as a whole payload or as a patch. */
 interface LineSize {
   readonly bytes: number;
   readonly isWhole: boolean;
@@ -39,7 +39,7 @@ interface Slot {
 // g[impl gossip.send-slots]
 export class SendSlots {
   readonly #timer: Timer;
-  /** Links whose carrier has not taken their payload yet. */
+  /** The slots in use, by link id. A link holds its slot until the transport has sent its payload. */
   readonly #taken = new Map<string, Slot>();
   /** The links that wait for a slot, by link id, oldest request first. */
   readonly #queue = new Map<string, { readonly size: LineSize; readonly retry: () => void }>();
@@ -64,7 +64,10 @@ export class SendSlots {
     this.#count(size, 1);
   }
 
-  /** The link's buffer is empty, or the link has ended. */
+  /**
+   * Frees the link's slot, and drops its request for one. It is called when the link's buffer is empty or the
+   * link has ended.
+   */
   release(linkId: string): void {
     this.#queue.delete(linkId);
     const taken = this.#taken.get(linkId);
@@ -101,8 +104,8 @@ export class SendSlots {
       for (const { taken, before } of holders) {
         const { link, size } = taken;
         taken.looks += 1;
-        // Flow control takes a longer line in steps of half a window, which lie minutes apart on a slow line.
-        // So its mean rate counts.
+        // A line above the default size is judged by its mean rate since it took the slot. Flow control lets
+        // it through in steps of half a window, which can be minutes apart on a slow connection.
         const read =
           size.bytes > versionLineBytesMax
             ? { bytes: size.bytes - link.waitingBytes, atMs: taken.looks * slotLookMs }

@@ -1,7 +1,7 @@
 /**
- * The node's event log: gives every event an id and a time, keeps it, and delivers it to readers. Ids ascend
- * across restarts and clock changes. Written in batches: a batch is lost only when the process dies within
- * it.
+ * The node's event log. It gives every event an id and a time, stores it, and delivers it to readers. Ids
+ * keep ascending across restarts and changes of the clock. Events are written in batches, so a process that
+ * dies can lose only the batch that it has not written yet.
  */
 
 import type { AnyOperatorEvent } from '../../machines/grove-events.ts';
@@ -25,7 +25,7 @@ const retryMs = 10_000;
 const unwrittenMax = 1_000;
 /** Number of stored events that are read at once for a slow reader. */
 const pageMax = 256;
-/** The events that account for a stored version. */
+/** The types of events that show that the log has recorded a stored version. */
 const typesOfVersion = ['grove.payload-applied', 'grove.joined', 'gap'];
 const timeDigits = 9;
 const countDigits = 4;
@@ -61,15 +61,16 @@ export function createEventLog(parts: {
 
   function schedule(delayMs: number): void {
     const at = clock.monotonicMs() + delayMs;
-    // While the disk refuses, new events do not shorten the wait.
+    // Keep a timer that fires sooner anyway. While writes fail, new events must not shorten the wait for the
+    // retry either.
     if (timer.isSet && (failing || at >= dueAt)) return;
     dueAt = at;
     timer.set(delayMs, flush);
   }
 
   /**
-   * A subscriber's error is thrown from a timer, as an uncaught one: it must not end the work that caused the
-   * event.
+   * Delivers to one subscriber. If the subscriber throws, the error is rethrown from a timer as an uncaught
+   * exception, so that it does not abort the work that caused the event.
    */
   function offer(deliver: (delivery: EventDelivery) => boolean, delivery: EventDelivery): boolean {
     try {
@@ -145,7 +146,7 @@ class KeptEvents implements EventSource {
   readonly #failed: (detail: string) => void;
   unreadable: string | null = null;
 
-  /** `failed` is called at the first of consecutive read failures. */
+  /** `failed` is called when a read fails, but only for the first of several consecutive failures. */
   constructor(store: GroveStore, failed: (detail: string) => void) {
     this.#store = store;
     this.#failed = failed;
@@ -170,7 +171,7 @@ class KeptEvents implements EventSource {
   /** Whether the log reaches back to the time of this version, and has no event that names it. */
   lacks({ seq, receivedAt }: VersionHead): boolean {
     const storedMs = Date.parse(receivedAt);
-    // `receivedAt` is rounded down to a second.
+    // Allow for one second, because `receivedAt` is rounded down to a whole second.
     if (this.oldest === '' || this.oldest >= idAt(storedMs + 1_000, 0)) return false;
     for (
       let page = this.after(idAt(storedMs - 1, 0));
@@ -183,7 +184,7 @@ class KeptEvents implements EventSource {
     return false;
   }
 
-  /** Null when the store fails. */
+  /** Runs a read of the store. If the store fails, it records the reason and returns null. */
   #read<Result>(read: () => Result): Result | null {
     return whenStoreFails<Result | null>(
       () => {

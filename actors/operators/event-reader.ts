@@ -12,7 +12,8 @@ export interface EventSource {
   /** Whether an event is still held in memory. */
   holds(id: string): boolean;
   /**
-   * The next events, oldest first. An empty batch means the end of the log; null when the log cannot be read.
+   * The next events after `since`, oldest first. An empty list means the end of the log, and null means that
+   * the log cannot be read.
    */
   after(since: string): readonly StoredEvent[] | null;
 }
@@ -20,7 +21,7 @@ export interface EventSource {
 export class EventReader {
   readonly #source: EventSource;
   readonly #deliver: (delivery: EventDelivery) => boolean;
-  /** Id of the last event delivered, or passed over. */
+  /** The id of the last event that was delivered or skipped. */
   #cursor: string;
   #gapTo: string | null = null;
   #full = false;
@@ -28,7 +29,10 @@ export class EventReader {
   #caughtUp = false;
   #advancing = false;
 
-  /** `since` is exclusive: an empty text starts with the oldest event, null with the next new one. */
+  /**
+   * Delivery begins after the event `since`. An empty string begins with the oldest event, and null with the
+   * next new one.
+   */
   constructor(source: EventSource, since: string | null, deliver: (delivery: EventDelivery) => boolean) {
     this.#source = source;
     this.#deliver = deliver;
@@ -66,7 +70,7 @@ export class EventReader {
    */
   appended(event: StoredEvent, before: string): void {
     if (this.#takes() && !this.#advancing && this.#cursor === before && this.#gapTo === null) {
-      // Events that the subscriber causes are delivered when it has returned.
+      // If the subscriber causes further events, they are delivered only after it has returned.
       this.#advancing = true;
       this.#pass(event);
       this.#advancing = false;

@@ -19,7 +19,7 @@ import { createSealer } from './secret-sealer.ts';
 
 export interface CarriedGrove {
   readonly like: NonNullable<Found['like']>;
-  /** Secrets that only the operator can complete. */
+  /** The secrets that could not be carried over completely, and that the operator has to set again. */
   readonly toSet: readonly SecretToSet[];
 }
 

@@ -1,10 +1,10 @@
 /**
  * The leader's record of the labels that an admin chose.
  *
- * A params file names a site by its label, so the machine with that label gets the site's secrets. A machine
- * with a token chooses its label by its host name or by the moment at which it joins, and could pose as a
- * site that is still to come. A label that another key had may still stand in the file beside that key's
- * secrets.
+ * A params file names a site by its label, so the machine with that label gets the site's secrets. But a
+ * machine that enrols with a token can influence its label, through its host name or the moment at which it
+ * joins, and so could pose as a site that has not joined yet. And if another key had a label before, the file
+ * may still list that key's secrets under it.
  *
  * What must always hold: a label is recorded for a key only by an admin's `invite` or `rename`.
  */
@@ -15,8 +15,9 @@ import type { Member, Payload } from '../../src/node/protocol/types.ts';
 
 // g[impl secret.own-label]
 /**
- * For a valid change on top of `before`. A rename to the label that the member has confirms that label,
- * whoever had it earlier.
+ * Records the label that an `invite` or a `rename` gives to a key. The change must be valid on top of
+ * `before`. Renaming a member to the label that it already has confirms that label, even if another key had
+ * it earlier.
  */
 export function noteChosenLabel(
   store: GroveStore,
@@ -32,7 +33,10 @@ export function noteChosenLabel(
   store.chooseLabel(label, isOwn ? fp : null);
 }
 
-/** Reads the former labels at most once, because a file may give secrets to thousands of members. */
+/**
+ * Returns a function that tells where a member's label came from. It reads the former labels at most once,
+ * because a file may give secrets to thousands of members.
+ */
 export function labelOrigins(store: GroveStore): (member: Member) => LabelOrigin {
   let former: ReadonlySet<string> | undefined;
   return ({ fp, label }) => {

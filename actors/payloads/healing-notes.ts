@@ -3,13 +3,19 @@ import type { GroveFloor, GroveStore } from '../../src/node/ports/index.ts';
 import { declareNote, rejoinRouteNote } from '../../src/node/ports/index.ts';
 import type { StoreCondition } from '../../src/node/ports/store-care.ts';
 
-/** On the leader: by fingerprint of a member, the id of its loss that an operator has seen. */
+/**
+ * On the leader: the id of the loss that an operator has dismissed for each member, by the member's
+ * fingerprint.
+ */
 export const dismissedLossesNote = declareNote<{ readonly [fingerprint: string]: string }>(
   'dismissedLosses',
   {},
 );
 
-/** For a healed member that leaves before it has found its grove. */
+/**
+ * The floor to keep as rollback protection when a healed member leaves before it has found its grove again.
+ * It is the last version that the member had confirmed.
+ */
 export function floorOfRejoinRoute(store: GroveStore): GroveFloor | null {
   const rejoinRoute = store.note(rejoinRouteNote);
   if (rejoinRoute === null) return null;
@@ -24,8 +30,8 @@ export function floorOfRejoinRoute(store: GroveStore): GroveFloor | null {
 
 // g[impl healing.unwritable] g[impl healing.unrecorded]
 /**
- * The codes of the store's problems. A copy in memory may lack a version that the disk still has, and so
- * claims no loss.
+ * The problem codes for the store's condition. A store that works on a copy in memory never reports a lost
+ * version, because the disk may still have that version.
  */
 export function storageCodes(
   { disk, access, unwritable, unrecorded, damage }: StoreCondition,
@@ -34,7 +40,8 @@ export function storageCodes(
   return [
     ...(disk === null ? [] : [`disk-${disk}`]),
     ...(access === 'denied' ? ['store-denied'] : []),
-    // Sent with `store-denied` too: the leader judges by this code, and the other one only names the cause.
+    // This code is also sent together with `store-denied`, because the leader acts on `store-unreadable`, and
+    // `store-denied` only names the cause.
     ...(access === undefined ? [] : ['store-unreadable']),
     ...(damage === null ? [] : ['store-damaged']),
     ...(unrecorded === undefined ? [] : ['record-unwritable']),

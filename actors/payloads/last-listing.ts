@@ -3,7 +3,10 @@ import type { GroveStore, StoredVersion } from '../../src/node/ports/index.ts';
 import { payloadView, refuse, unknownParts } from '../../src/node/protocol/index.ts';
 import type { Member, Payload, Refusal, Result, VersionId } from '../../src/node/protocol/types.ts';
 
-/** Payloads read per query. Few are needed, because the last payload but one usually lists a removed node. */
+/**
+ * The number of payloads that one query reads. It is small, because a removed node is usually listed in the
+ * second newest payload.
+ */
 const readAtOnce = 2;
 
 interface LastListing {
@@ -11,7 +14,7 @@ interface LastListing {
   readonly payload: Payload;
   /** The node as this payload lists it. */
   readonly own: Member;
-  /** Payload parts of a newer protocol version. */
+  /** The parts of the payload that this program does not know, because a newer one wrote them. */
   readonly unknown: readonly string[];
 }
 
@@ -49,8 +52,8 @@ export function trustedVersion(
 
 // g[impl undone.readable]
 /**
- * A number names the version of the history, or else a set-aside one. The beginning of a hash names a
- * set-aside one.
+ * Finds the version that an operator names. A number is looked up in the history first, and then among the
+ * set-aside versions. A string is the beginning of a set-aside version's hash.
  */
 export function namedVersion(store: GroveStore, name: number | string): Result<StoredVersion, Refusal> {
   const stored = (typeof name === 'number' ? store.payloadAt(name) : null) ?? store.setAsideAt(name);
@@ -64,7 +67,10 @@ export function storedWithHash(store: GroveStore, { seq, hash }: VersionId): Sto
   return stored?.version.hash === hash ? stored : store.setAsideAt(hash);
 }
 
-/** The history, newest first, read as far as the caller goes. `beforeSeq` is exclusive. */
+/**
+ * Yields the stored versions below `beforeSeq`, newest first. They are read lazily, so a caller that stops
+ * early reads only a few.
+ */
 export function* storedVersions(store: GroveStore, beforeSeq?: number): Generator<StoredVersion> {
   let before = beforeSeq;
   do {

@@ -53,7 +53,10 @@ export function leaderNotes(
   return removedLeader === alarm ? ofKey : { ...ofKey, ...removedLeaderNote.of(removedLeader) };
 }
 
-/** Null in a grove without a recovery key. */
+/**
+ * Who made the grove's recovery key, according to the stored note or else the history. Null if the grove has
+ * no recovery key.
+ */
 export function storedKeyOrigin(store: GroveStore, current: Payload): RecoveryKeyOrigin | null {
   return current.recovery_key === undefined
     ? null

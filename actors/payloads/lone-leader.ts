@@ -1,13 +1,14 @@
 /**
- * Detects that the members may have newer versions than this leader, or another leader. Its `ok` would then
- * be a wrong result.
+ * Detects that the members may have newer versions than this leader, or may follow another leader. Reporting
+ * a publish as successful would then be wrong.
  *
- * A restored or copied leader may lack versions that only the members have. Its own next versions use their
- * numbers again, and one side's changes replace the other's when they meet. A former leader that was revoked
- * reaches nobody. Neither node has proof, so both refusals are guards.
+ * A restored or copied leader may lack versions that only the members have. Its next versions would reuse
+ * their numbers, and when the two sides meet, one side's changes replace the other's. A former leader that
+ * was revoked reaches nobody at all. The node has no proof in either case, so both refusals are guards, which
+ * an operator can accept.
  *
- * The facts are read when a change is drafted, not when it is asked for: a change may wait 30 s, and members
- * speak in that time.
+ * The facts are read when a change is drafted, not when it is requested, because a change may wait for 30 s
+ * and members may report in that time.
  */
 import { isAhead } from '../../machines/index.ts';
 import type { GroveStore, NoteChanges } from '../../src/node/ports/index.ts';
@@ -21,12 +22,16 @@ import { orWarning } from '../store-failure.ts';
 import type { RollCall } from './roll-call.ts';
 import { rollCallNote } from './roll-call.ts';
 
-/** This leader's database is a copy with this version, and no member has greeted it since. */
+/**
+ * Set if this leader's database is a copy and no member has greeted the leader since. The value is the
+ * version that the copy held.
+ */
 export const copiedSeqNote = declareNote<number | null>('copiedSeq', null);
 
 /**
- * The database is a copy with this version. `isOutdated`: the original has gone on, so it is no move, and
- * keys and tokens have to be suspended.
+ * Set if the database is a copy, with the version that it held. `isOutdated` means that the original has
+ * published later versions. The leader was then duplicated and not moved, so keys and tokens have to be
+ * suspended.
  */
 export const copyNote = declareNote<{ readonly seq: number; readonly isOutdated?: true } | null>(
   'copy',
@@ -35,8 +40,8 @@ export const copyNote = declareNote<{ readonly seq: number; readonly isOutdated?
 
 // g[impl leader.copied]
 /**
- * The notes for a verified payload that came from a peer. A healed node also gets its own versions back, and
- * has lost no revocation.
+ * Marks a copied database as outdated when a peer sends a later version that was signed with this node's own
+ * key. A healed node is exempt: it also gets its own versions back from peers, but it has lost no revocation.
  */
 export function outdatedCopyNotes(
   { store, signer }: Pick<GrovePorts, 'store' | 'signer'>,
@@ -49,8 +54,9 @@ export function outdatedCopyNotes(
 
 // g[impl leader.restored-alone] g[impl leader.copied]
 /**
- * Why the guard `holding` applies: the leader's version `seq` is still that of its backup or copy, which
- * lists other members, and nothing has ended the guard since. Null: it does not apply.
+ * Returns why the guard `holding` applies, or null if it does not. It applies while the leader's version
+ * `seq` is still the one from its backup or copy, the grove has other members, and nothing has ended the
+ * guard.
  */
 export function aloneAfter(
   store: GroveStore,
@@ -67,8 +73,8 @@ export function aloneAfter(
 }
 
 /**
- * Ends the guard `holding` for good. A published version needs no such note, because it has a higher number
- * than the backup.
+ * Ends the guard `holding` for good. Publishing a version ends it without this call, because the new number
+ * is higher than the backup's.
  */
 export function endHolding(store: GroveStore): void {
   const rollCall = store.note(rollCallNote);
@@ -78,8 +84,8 @@ export function endHolding(store: GroveStore): void {
 }
 
 /**
- * Returns the function that hears each greeting. The first greeting by any member ends the guard `holding`,
- * also across restarts.
+ * Returns the function to call at each greeting. The first greeting from any member ends the guard `holding`,
+ * and this is stored so that it survives a restart.
  */
 export function greetingRecorder({ ports: { store }, log }: Needs<'log', 'store'>) {
   let isDone = false;
@@ -96,8 +102,8 @@ export function greetingRecorder({ ports: { store }, log }: Needs<'log', 'store'
 
 // g[impl removal.told-alone]
 /**
- * Members greet a removed node too, and keep its link for a moment. Their version is then newer, so they do
- * not count as followers.
+ * Whether some linked member follows this leader. A member with a newer version does not count, because
+ * members also greet a removed node and keep its link for a moment.
  */
 export function isFollowed(notices: Readonly<Notices>): boolean {
   return greetedMembers(notices).some(({ ahead }) => !isAhead(notices.supervisor, ahead));

@@ -12,9 +12,9 @@ import type { GrovePorts } from '../grove-ports.ts';
 
 // g[impl levels.removal]
 /**
- * The rows to store with a payload, and the names of those that change. A node that the payload removes keeps
- * its rows: the payload has dropped its own values and its groups, and the grove's values were never meant
- * for it.
+ * Returns the rows to store with a payload, and the names of the rows that change. A node that the payload
+ * removes keeps its old rows: the payload no longer has that node's own values or groups, and the grove-wide
+ * values were never meant for it.
  */
 export function nextRows(
   { store, signer: { fingerprint } }: Pick<GrovePorts, 'store' | 'signer'>,
@@ -39,7 +39,7 @@ function ownRows(payload: Payload, fingerprint: string, label: string): Followed
 
 function changedValues(previous: Payload | null, next: Payload, fingerprint: string): readonly string[] {
   const [before, after] = [previous && payloadFor(previous, fingerprint), payloadFor(next, fingerprint)];
-  // A name is in both lists when a param became a secret.
+  // Remove duplicates: a param that has become a secret is in both lists.
   return [
     ...new Set([...changedParams(before?.params ?? [], after.params), ...changedSecrets(before, after)]),
   ];
@@ -56,8 +56,8 @@ function labelIn(payload: Payload | null, fingerprint: string): string | undefin
 
 // g[impl levels.after-upgrade]
 /**
- * Called at the start. A stored database may have the grove's values whatever level the member has, and the
- * store's own repair does not know which member this node is.
+ * Rewrites this node's rows from the payload when the store is opened. The database may hold the grove-wide
+ * values in place of this member's own, because the store's repair does not know which member this node is.
  */
 export function restoreOwnRows(
   { store, signer }: Pick<GrovePorts, 'store' | 'signer'>,

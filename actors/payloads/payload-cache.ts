@@ -19,10 +19,16 @@ import type { PatchBase, PayloadWork } from './payload-work.ts';
 
 /** Room for the newest payload, its predecessor, both sides of a fork, and some candidates. */
 const cachedMax = 8;
-/** Kept even above `cachedBytesMax`: the payload in force, its predecessor and a candidate. */
+/**
+ * This many payloads are kept even above `cachedBytesMax`: the payload in force, its predecessor and a
+ * candidate.
+ */
 const cachedMin = 3;
 const cachedBytesMax = 8 * 1_048_576;
-/** Members that reconnect after one outage have missed the same few versions. */
+/**
+ * The number of cached patches from older versions. A few are enough, because members that reconnect after
+ * one outage have missed the same versions.
+ */
 const catchUpsMax = 16;
 const catchUpBytesMax = 8 * 1_048_576;
 
@@ -34,14 +40,17 @@ interface PatchLine {
 
 export type PayloadCache = ReturnType<typeof createPayloadCache>;
 
-/** A leader uses its own key, even if an old store lacks it. */
+/**
+ * Creates a node's payload cache. `own` supplies the leader's key for this node's own payloads, because an
+ * old store may lack that key.
+ */
 export function createPayloadCache(
   store: GroveStore,
   own: Pick<Signer, 'fingerprint' | 'publicKey'>,
   work: PayloadWork,
 ) {
   const entries = new Map<string, CachedPayload>();
-  /** The last entry of the cache. */
+  /** The most recently used entry of the cache. */
   let latest: CachedPayload | null = null;
   /** The results of `patchFrom` for one payload, by their base. */
   let catchUps = { payload: latest as CachedPayload | null, lines: new Map<string, Uint8Array | null>() };
@@ -76,8 +85,8 @@ export function createPayloadCache(
   }
 
   /**
-   * Stores the patch from the previous payload to this one, if it is shorter than the payload. `received`:
-   * the patch line that a peer sent.
+   * Caches and returns the patch from the previous payload to this one, if the patch is shorter than the
+   * payload. `received` is the patch line that a peer sent, which is reused if its base fits.
    */
   function patch(payload: CachedPayload, previous: VersionId, received?: PatchLine): PatchLine | null {
     const base = entries.get(previous.hash);
@@ -89,8 +98,8 @@ export function createPayloadCache(
 
   // g[impl gossip.patch]
   /**
-   * The line that makes `payload` of the payload `version`. Null when the history lacks that, or when the
-   * whole line is shorter.
+   * Returns the patch line that turns the payload `version` into `payload`. Null if the history lacks that
+   * version, or if sending the whole payload is shorter.
    */
   function patchFrom(version: VersionId, payload: CachedPayload): Uint8Array | null {
     const { patch } = payload;
@@ -110,9 +119,9 @@ export function createPayloadCache(
   }
 
   /**
-   * A patch tells the peer that this node replaced the base too and answers for it (`replacedBy`), so only
-   * the history counts: not a set-aside payload, or one that was merely verified. The base is not cached,
-   * where it would evict newer payloads.
+   * Finds a patch's base in the history. A patch tells the peer that this node has replaced the base too, and
+   * reports it if necessary (see `replacedBy`). So a payload that was set aside or merely verified must not
+   * serve as a base. The base is not cached, because it would evict newer payloads.
    */
   function findBase({ seq, hash }: VersionId): PatchBase | null {
     const stored = store.payloadAt(seq);
@@ -134,7 +143,7 @@ export function createPayloadCache(
       work.preparePatch(patchBaseOf(base), canonicalBytes(draft), patchBoundsOf(draft)),
     /** Looks a payload up in memory only, without marking it as used. */
     peek: (hash: string) => entries.get(hash) ?? null,
-    /** Null when the payload is neither in memory nor the stored one with this number. */
+    /** Returns a payload from the cache, or else from the store's history. Null if neither has it. */
     get: ({ seq, hash }: VersionId) => {
       const known = entries.get(hash);
       if (known !== undefined) return keep(known);
@@ -159,13 +168,13 @@ export function patchBaseOf({ hash, canonical, signed }: CachedPayload): PatchBa
 }
 
 /**
- * The typed view and the line are made on first use: most payloads are forwarded as patches, and some are
- * invalid.
+ * A payload in the cache. Its typed view and its line are computed on first use, because most payloads are
+ * forwarded as patches, and some are invalid.
  */
 export class CachedPayload {
   readonly hash: string;
   readonly signed: KeptPayload;
-  /** Canonical JSON, without the signature's domain. */
+  /** The payload as canonical JSON, without the domain prefix that is added for signing. */
   readonly canonical: Uint8Array;
   /**
    * This payload as a patch of the previous one; null without a patch that is shorter than the whole line.
@@ -205,8 +214,8 @@ export class CachedPayload {
   }
 
   /**
-   * The `roster` line, for a node that knows neither the capacity nor this member; null when the payload has
-   * the default size.
+   * The `roster` line, which proves the grove's capacity to a node that knows neither that capacity nor this
+   * member. Null if the payload fits the default size.
    */
   get roster(): Uint8Array | null {
     const { leader_key } = this.signed;

@@ -33,7 +33,7 @@ export interface PayloadWork {
   preparePatch(base: PatchBase, next: Uint8Array, bounds: PatchBounds): void;
   /** Encodes the difference between `base` and `next` as a `patch` line. */
   encodePatch(base: PatchBase, next: Uint8Array, signature: string, bounds: PatchBounds): Uint8Array;
-  /** The message that a patch stands for; null when it does not fit the base. */
+  /** Rebuilds the `version` message from a patch and its base. Null if the patch does not fit the base. */
   applyPatch(patch: PatchMessage, base: PatchBase): VersionMessage | null;
   reportSignedBytes(report: Report): Uint8Array;
   /** The fingerprint of a report's key. */
@@ -42,7 +42,7 @@ export interface PayloadWork {
 
 interface PatchBounds {
   readonly splicesMax: number;
-  /** Undefined at the default capacity. */
+  /** The grove's capacity, or undefined if it is the default. */
   readonly capacityBytes: number | undefined;
 }
 
@@ -53,7 +53,7 @@ export interface PatchBase {
   readonly payload: { readonly [key: string]: Json };
 }
 
-/** The protocol's functions with these limits. */
+/** Returns the protocol's functions for payloads, bound to the given limits. */
 export function workWithin(limits: PayloadLimits): PayloadWork {
   const prepared = new WeakMap<
     Uint8Array,
@@ -83,7 +83,8 @@ export function workWithin(limits: PayloadLimits): PayloadWork {
 }
 
 /**
- * Hashing a key costs more than comparing a known report. The cache starts anew when strangers' keys fill it.
+ * Caches the fingerprint of each key, because hashing a key costs more than recognising a known report. The
+ * cache is cleared when it is full, which only the keys of strangers can cause.
  */
 function cachedAuthors(keysMax: number): PayloadWork['authorOf'] {
   const authors = new Map<string, string>();

@@ -1,6 +1,6 @@
 /**
- * Wraps keys of secrets before a change of a large grove, in short steps: a thousand members take a fifth of
- * a second, in which the node would answer nobody.
+ * Wraps the keys of secrets in short steps before a change of a large grove is drafted. Doing it at once
+ * takes a fifth of a second for a thousand members, during which the node would answer nobody.
  */
 import {
   fillKeyCache,
@@ -17,10 +17,13 @@ import type { CachedPayload } from './payload-cache.ts';
 import { isPreviewedOn } from './preview-change.ts';
 import { leaderSealer } from './secret-sealer.ts';
 
-/** So many keys take some 20 ms. */
+/** The number of keys that are wrapped in one turn of the event loop. They take about 20 ms. */
 const keysPerTurn = 100;
 const sharedTurnMembersMax = 500;
-/** A preview begins again after each version that is published meanwhile. */
+/**
+ * The limit on how often the work for a preview starts over. It does so whenever another version is published
+ * meanwhile.
+ */
 const roundsMax = publishQueueMax;
 
 type KeyNeeds = Needs<'work' | 'reportedKey', 'store' | 'signer' | 'random' | 'clock'>;
@@ -34,12 +37,12 @@ interface PlannedDraft {
 
 // g[impl secret.prepared]
 /**
- * Fills the key cache for a draft on top of `base`.
- * Yields whenever the event loop should have a turn, which is never for few keys in a small grove.
+ * Fills the key cache for a draft on top of `base`. It yields whenever the event loop should have a turn,
+ * which never happens for a few keys in a small grove.
  */
 export function* keysForDraft(needs: KeyNeeds, base: Payload, planned: PlannedDraft): Generator<void> {
   if (planned.leavesOut === true || !isPreviewedOn(base, planned.change)) {
-    // The request's own checks have used this turn.
+    // Yield first, because the request's own checks have already used up this turn of the event loop.
     if (isLarge(base)) yield;
     yield* prepareOn(needs, base, planned);
   }
@@ -48,8 +51,8 @@ export function* keysForDraft(needs: KeyNeeds, base: Payload, planned: PlannedDr
 }
 
 /**
- * Like `keysForDraft`, outside the publisher. Other versions may be published between the turns, so the work
- * ends only when the cache fits the payload that `current` gives then.
+ * Like `keysForDraft`, but for a preview outside the publisher. Other versions may be published between the
+ * turns, so the work is repeated until the cache fits the payload that is then in force.
  */
 export function* keysForPreview(
   needs: KeyNeeds,
@@ -68,9 +71,9 @@ export function* keysForPreview(
 }
 
 /**
- * The publisher never pauses a takeover that overrides the members, so its keys are wrapped before it is
- * requested. No peer can prolong this work: it is done once, and its new keys are then reserved for whichever
- * payload is in force.
+ * Wraps the keys for a takeover that overrides the members. The publisher never pauses such a takeover, so
+ * this is done before it is requested. No peer can prolong the work: it is done once, and the new keys are
+ * then reserved for whichever payload is in force.
  */
 export function* keysForOverride(
   needs: KeyNeeds,
@@ -89,7 +92,10 @@ export function isLarge({ members }: Payload): boolean {
   return members.length > sharedTurnMembersMax;
 }
 
-/** `earlier`: a payload on top of which the same change has reserved keys. */
+/**
+ * Wraps the keys that a change needs on top of `current`. If the same change was already prepared on top of
+ * the payload `earlier`, the keys reserved there are reused.
+ */
 function* prepareOn(
   { ports, work, reportedKey }: KeyNeeds,
   current: Payload,
@@ -101,7 +107,8 @@ function* prepareOn(
   if (secretsCount * (current.members.length + proved.length) <= keysPerTurn) return { hasPaused: false };
   openReserve(current, earlier);
   const { signer, clock } = ports;
-  // Reports come and go between the steps, and a planned step needs the keys that the plan saw.
+  // Remember each member's public key, because reports may change between the steps, and a step needs the
+  // same keys that its plan saw.
   const seen = new Map<string, string | null>();
   const keyAsPlanned = (fingerprint: string) => {
     const key = seen.get(fingerprint) ?? reportedKey(fingerprint);
@@ -124,7 +131,10 @@ function* prepareOn(
   return { hasPaused: hasPaused || hasSteps };
 }
 
-/** Joins steps that yield their number of keys into turns. */
+/**
+ * Runs `steps`, each of which yields the number of keys that it wrapped, and yields to the event loop after
+ * every `keysPerTurn` keys.
+ */
 export function* inTurns<Value>(
   steps: Generator<number, Value>,
 ): Generator<void, { readonly value: Value; readonly hasPaused: boolean }> {

@@ -1,9 +1,10 @@
 /**
- * Members that were revoked in the former grove, and that a grove which was founded again lists.
+ * Guards secrets against members that were revoked in a former grove, but are listed in the grove that was
+ * founded from it.
  *
- * Only a node that held the revocation knows, so it keeps a note, and reports the problem `revoked-listed`.
- * The leader then guards the next secret. A secret that such a member has got since was accepted by an
- * operator, and so ends the matter.
+ * Only a node that held the revocation knows of this. It keeps a note and reports the problem
+ * `revoked-listed`, and the leader then raises a guard at the next secret. Once such a member has received a
+ * new secret, an operator must have accepted that guard, so the member is no longer reported.
  */
 
 import { declareNote } from '../../src/node/ports/index.ts';
@@ -23,7 +24,7 @@ interface MembersBack {
   readonly fingerprints: readonly string[];
 }
 
-/** Members that the former grove had revoked, and that this one listed in the version `seq`. */
+/** The members that were revoked in the former grove, but that this grove listed in its version `seq`. */
 export const membersBackNote = declareNote<MembersBack | null>('membersBack', null);
 
 // g[impl membership.back-guarded]
@@ -37,7 +38,8 @@ export function revokedListed(membersBack: MembersBack | null, payload: Payload)
 
 // g[impl membership.back-guarded]
 /**
- * A report says no more than that there is such a member, and nothing about a removal or a secret after it.
+ * Raises the guard `revoked-listed` if this node or a member's report knows of such a member. A report does
+ * not say who it is, so the report is ignored once a removal or a new secret has followed it.
  */
 export function refuseWhileListed(
   { ports: { store }, reportOf }: Needs<'reportOf', 'store'>,

@@ -59,7 +59,7 @@ export function reopenStoreActor(needs: StoredNeeds) {
   });
 }
 
-/** A row with a label alone has no address, so the dial loop does not need it. */
+/** Leaves out a row that has only a label. It has no address, so the dial loop does not need it. */
 function knownRow({ label: _label, ...row }: PeerRow): Omit<PeerRow, 'label'>[] {
   return row.addresses.length > 0 || row.lastSeenAt !== null || row.lastConnectedAt !== null ? [row] : [];
 }

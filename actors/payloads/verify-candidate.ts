@@ -46,7 +46,10 @@ export function verifyCandidate(
   };
 }
 
-/** The newest payload that this node held of the grove before it left. */
+/**
+ * The floor of the payload's grove, which is the newest version that this node held before it left. Null if
+ * it never held one.
+ */
 export function floorOf(store: GroveStore, payload: VerifyInput['message']['payload']): GroveFloor | null {
   const { grove_id, leader_fp } = payload;
   const succession = readSuccession(payload);
@@ -66,8 +69,8 @@ export function floorOf(store: GroveStore, payload: VerifyInput['message']['payl
 
 // g[impl terms.who-may-sign]
 /**
- * Whether the leader was granted its term. The newest chain is remembered: all payloads of a term carry the
- * same.
+ * Returns a function that checks whether a payload's leader was granted its term. It remembers the last valid
+ * chain of terms, because all payloads of a term carry the same chain.
  */
 function termsVerifier(verify: Parameters<typeof verifyTerms>[3]) {
   let proven = '';

@@ -8,7 +8,10 @@ import type { Member, Payload } from '../../src/node/protocol/types.ts';
 import type { CachedPayload } from './payload-cache.ts';
 
 // g[impl undone.noticed]
-/** `how`: this node published `next`, or received it as a patch of `current`, or whole. */
+/**
+ * Returns the version `current` if the leader has to be told that `next` has replaced it. `how` says whether
+ * this node published `next`, received it as a patch of `current`, or received it whole.
+ */
 export function replacedBy(
   current: CachedPayload,
   next: Payload,

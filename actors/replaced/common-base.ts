@@ -1,13 +1,14 @@
 /**
  * Finds the last payload on which a replaced payload and the leader's history both build.
  *
- * The comparison of the two sides is only right with exactly that payload. With a later payload, the changes
- * in force look as if the replaced side had taken them back. With an earlier one, the removal of a member
- * that joined in between is hidden. A term names the payload that it went on from. Within one term the sides
- * come from a restore, and only the dates tell.
+ * Comparing the two sides gives the right result only with exactly that payload as the base. With a later
+ * base, the changes in force look as if the replaced side had taken them back. With an earlier base, the
+ * removal of a member that joined in between is hidden. Each term names the payload that it continued from.
+ * If the sides parted within one term, the leader was restored from a backup, and only the dates show where
+ * they parted.
  *
- * What must always hold: a payload is called exact only if the history has no gap in which the sides could
- * have parted.
+ * What must always hold: a base is called exact only if the history has no gap in which the sides could have
+ * parted.
  */
 import type { GroveStore } from '../../src/node/ports/index.ts';
 import {
@@ -22,7 +23,10 @@ import {
 import type { Payload, VersionId } from '../../src/node/protocol/types.ts';
 import { storedVersions, storedWithHash } from '../payloads/last-listing.ts';
 
-/** Unless it is exact, `payload` is an earlier common one, if any is known. */
+/**
+ * The common base of the two sides. If `isExact` is false, `payload` is some earlier common payload, or null
+ * if none is known.
+ */
 type CommonBase =
   | { readonly isExact: true; readonly payload: Payload }
   | { readonly isExact: false; readonly payload: Payload | null };
@@ -30,9 +34,11 @@ type CommonBase =
 interface Sides {
   readonly replaced: Payload;
   readonly current: Payload;
-  /** The payload of the history with the number of `replaced`, and other content. */
+  /**
+   * The payload in the history that has the same number as `replaced` but different content, if there is one.
+   */
   readonly rival: Payload | null;
-  /** This process has published the replaced side, from this number on. */
+  /** Set if this process published the replaced side itself: the number of the first such payload. */
   readonly ownFromSeq: number | undefined;
 }
 
@@ -42,8 +48,8 @@ export function commonBase(store: GroveStore, sides: Sides): CommonBase {
   const later = [turnAfter(store, replaced) ?? current, current].flatMap((payload) =>
     withEarlierTerms(store, replaced, payload),
   );
-  // A former leader that takes the grove back builds on a payload of a term that it ends. Only that payload's
-  // terms tell what is shared.
+  // A former leader that takes the grove back builds on a payload from a term that it thereby ends. Only the
+  // terms of that payload show what the two sides share.
   const [resumed] = later.flatMap((payload) => {
     const named = branchedFrom(replaced, payload);
     const base = named && payloadOf(store, named);
@@ -62,9 +68,9 @@ export function commonBase(store: GroveStore, sides: Sides): CommonBase {
 }
 
 /**
- * `payload` and the payloads that its terms and issues went on from, oldest first, back to the terms of
- * `replaced`. A payload names only the start of its newest issue, so each withdrawn grant hides where the
- * issue before it began.
+ * Returns `payload`, preceded by the payloads that its terms and issues continued from, oldest first, as far
+ * back as the terms of `replaced`. The chain has to be followed step by step, because a payload names only
+ * the start of its newest issue, and each withdrawn grant begins a new issue.
  */
 function withEarlierTerms(store: GroveStore, replaced: Payload, payload: Payload): readonly Payload[] {
   const named = branchedFrom(replaced, payload);
@@ -74,7 +80,10 @@ function withEarlierTerms(store: GroveStore, replaced: Payload, payload: Payload
   return [...withEarlierTerms(store, replaced, base), payload];
 }
 
-/** `later`: the payloads of the history whose terms were asked. */
+/**
+ * Finds the common base, starting from the version `named` that the terms point to. `later` has the payloads
+ * of the history whose terms were consulted.
+ */
 function baseByTerms(
   store: GroveStore,
   replaced: Payload,
@@ -82,16 +91,16 @@ function baseByTerms(
   later: readonly Payload[],
 ): CommonBase {
   const stored = store.payloadAt(named.seq);
-  // Other content under that number: the sides had parted before.
+  // If the history has different content under that number, the sides parted even earlier.
   if (stored !== null && stored.version.hash !== named.hash) return { isExact: false, payload: null };
   const base = payloadOf(store, named);
   if (base === null) return earlierThan(store, named.seq, replaced);
-  // After a second change of leaders, the named payload may belong to one side already.
+  // After a second change of leader, the named payload may already belong to only one of the sides.
   const before = lastShared(replaced, base);
   if (before !== null && before.seq <= named.seq && before.hash !== named.hash)
     return baseByTerms(store, replaced, before, later);
-  // Its leader has ended the issue there, and yet the replaced side has later payloads of that issue: that
-  // leader was restored.
+  // If the base's leader ended its issue at the base, but the replaced side has later payloads of that issue,
+  // then that leader was restored, and the common base is unknown.
   const endsIssue = later.some(
     ({ after, leader_fp }) => after?.hash === named.hash && leader_fp === base.leader_fp,
   );
@@ -109,16 +118,23 @@ function earlierThan(store: GroveStore, seq: number, replaced: Payload): CommonB
   return { isExact: false, payload: null };
 }
 
-/** The leader of both payloads was restored before it published `payload`, or its clock was set back. */
+/**
+ * Whether `payload` has the same terms as `replaced` but a later date. Their leader was then restored before
+ * it published `payload`, or its clock was set back.
+ */
 function isDatedLater(payload: Payload, replaced: Payload): boolean {
   return termChainOf(payload) === termChainOf(replaced) && createdMs(payload) > createdMs(replaced);
 }
 
-/** The restored leader published after the other side had ended. */
+/**
+ * Finds the common base by the payloads' dates. This relies on a restored leader having published only after
+ * the other side ended.
+ */
 function baseByDates(store: GroveStore, { replaced, current, rival, ownFromSeq }: Sides): CommonBase {
   const other = rival ?? oldestFrom(store, replaced.seq + 1) ?? current;
   const endedMs = Math.min(createdMs(replaced), createdMs(other));
-  // If the history has only the earlier side, no date in it shows where the restored leader began.
+  // If the history holds only the earlier of the two sides, none of its dates shows where the restored leader
+  // began, so the base cannot be exact.
   let isExact = ownFromSeq !== undefined || rival === null || createdMs(rival) >= createdMs(replaced);
   let aboveSeq = ownFromSeq ?? replaced.seq;
   for (const { signed } of storedVersions(store, aboveSeq)) {
@@ -146,7 +162,7 @@ export function oldestFrom(store: GroveStore, seq: number): Payload | null {
   return oldest === null ? null : payloadView(oldest.signed.payload);
 }
 
-/** The oldest stored payload with a higher number and other terms. */
+/** The oldest stored payload that has a higher number than `replaced` and different terms. */
 function turnAfter(store: GroveStore, replaced: Payload): Payload | null {
   let turn: Payload | null = null;
   for (const { version, signed } of storedVersions(store)) {

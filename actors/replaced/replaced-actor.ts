@@ -1,6 +1,7 @@
 /**
- * Carries claims about replaced payloads to the leader, and its signed verdicts back. A claim is flooded, so
- * that no single member can hold it up; a wanted payload follows the path on which the claim came first.
+ * Carries claims about replaced payloads to the leader, and the leader's signed verdicts back. A claim is
+ * flooded, so that no single member can block it. If the leader wants the payload, it travels along the path
+ * on which the claim arrived first.
  */
 
 import type { AnyActorRef } from 'xstate';
@@ -33,15 +34,18 @@ const firstWaitMs = 2_000;
 const askWaitMs = 5_000;
 /** A node passes a claim on at most once in this time, which ends a flood. */
 const roundMs = 10_000;
-/** The pause before a node tells its own claim again doubles between these bounds. */
+/** A node repeats its own claim after a pause that doubles from `retryMsMin` up to `retryMsMax`. */
 const retryMsMin = 15_000;
 const retryMsMax = 10 * 60_000;
-/** Longer than `retryMsMax`: a claim of another member stays while that member repeats it. */
+/**
+ * How long a node keeps another member's claim. This is longer than `retryMsMax`, so the claim stays as long
+ * as that member repeats it.
+ */
 const relayedMs = 15 * 60_000;
 const claimsMax = 256;
-/** Limit on the claims from one peer. A settled claim counts for the length of one round. */
+/** The most claims that are kept from one peer. A settled claim still counts for one round. */
 const claimsPerPeerMax = 32;
-/** Peers that the leader asks for one payload within a round. */
+/** The most peers that the leader asks for one payload within a round. */
 const wantsPerRoundMax = 3;
 
 /** This node's own claim, or a relayed claim. Times are monotonic. */
@@ -49,7 +53,7 @@ interface Claim extends ReplacedClaim {
   /** When this node next sends the claim; null for a claim of another member. */
   dueMs: number | null;
   retryMs: number;
-  /** The peer that sent the newer payload, and whether it was asked. */
+  /** The peer that sent the newer payload, and whether it has been asked if it held the replaced one. */
   sender: { readonly fingerprint: string; isAsked: boolean } | null;
   /** Start of the present round. */
   roundAtMs: number;
@@ -89,7 +93,7 @@ class ClaimRelay {
   readonly #needs: ReplacedNeeds;
   readonly #self: AnyActorRef;
   readonly #claims = new Map<string, Claim>();
-  /** Has `claims.due` arrive after this time at the latest. */
+  /** Schedules `claims.due` to arrive within the given delay. */
   readonly #wakeIn: (delayMs: number) => void;
   #leader: string | null = null;
   /** The peer that sent the last payload. */
@@ -133,8 +137,9 @@ class ClaimRelay {
     const { store } = this.#needs.ports;
     const rows = store.replacedPayloads();
     if (membership.role === 'leader') {
-      // The applier has just stored a successor's payload, and the membership follows in a moment. Compared
-      // with itself, the replaced payload would have lost nothing, and its row would be closed.
+      // Wait if the applier has just stored a successor's payload but the membership does not show it yet.
+      // The replaced payload would be compared with itself and seem to have lost nothing, so its row would be
+      // closed.
       if (rows.some((row) => row.hash === membership.version.hash && isToTell(row))) return;
       if (rows.length > 0) reviewRows(this.#needs, this.#payload(membership), this.#published);
       for (const claim of this.#claims.values()) this.#followRow(membership, claim);
@@ -147,8 +152,8 @@ class ClaimRelay {
       const claim = this.#claims.get(key) ?? this.#open(ours);
       if (claim.dueMs !== null) continue;
       claim.dueMs = this.#nowMs + firstWaitMs;
-      // Do not ask a sender that the replaced payload had removed: it could hide its removal with a false
-      // `held`.
+      // Do not ask a sender that the replaced payload had removed, because it could hide its own removal by
+      // falsely answering `held`.
       if (!ours.left_out && this.#sender !== null && lists(store, ours, this.#sender))
         claim.sender = { fingerprint: this.#sender, isAsked: false };
       this.#wakeIn(firstWaitMs);
@@ -300,7 +305,8 @@ class ClaimRelay {
 
   #beginRound(claim: Claim): void {
     Object.assign(claim, { roundAtMs: this.#nowMs, tellers: [], wanters: [] });
-    // The round of another member that held the payload counts as this node's own.
+    // Postpone this node's own claim, because a round that another holder of the payload started serves the
+    // same purpose.
     if (claim.dueMs !== null) claim.dueMs = this.#nowMs + claim.retryMs;
   }
 
@@ -361,7 +367,10 @@ class ClaimRelay {
   }
 }
 
-/** A former leader does not pass on a claim whose payload it never received. */
+/**
+ * Whether this node has to report the row's payload to the leader. A former leader does not report a payload
+ * that was only claimed to it, and that it never received.
+ */
 function isToTell({ state }: ReplacedRow): boolean {
   return state !== 'claimed';
 }
@@ -376,8 +385,8 @@ function claimOf({ seq, hash, state }: ReplacedRow): ReplacedClaim {
 }
 
 /**
- * A verdict applies to exactly these three values, so that the verdict on a false claim cannot settle a true
- * claim.
+ * Identifies a claim by all three of its values. A verdict applies to exactly those values, so the verdict on
+ * a false claim cannot settle a true one.
  */
 function keyOf({ seq, hash, left_out }: ReplacedClaim): string {
   return `${seq} ${hash} ${left_out}`;
