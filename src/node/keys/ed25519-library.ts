@@ -6,12 +6,18 @@ import type { KeyObject } from 'node:crypto';
 
 type SignWithKey = (message: Uint8Array) => Buffer;
 
-/** Must check RFC 8032's equation without the cofactor, so that all nodes agree about each signature. */
+/**
+ * Verifies a signature. It must check the equation of RFC 8032 without the cofactor, so that all nodes agree
+ * about each signature.
+ */
 export type VerifyWithKey = (signature: Uint8Array, message: Uint8Array) => boolean;
 
 export interface Ed25519Library {
   signWith(privateKey: KeyObject): SignWithKey;
-  /** `publicKey` has 64 hex digits. No signature is valid for a key that is not on the curve. */
+  /**
+   * Returns the verifier for a public key of 64 hex digits. If the key is not on the curve, the verifier
+   * rejects every signature.
+   */
   verifyWith(publicKey: string): VerifyWithKey;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Ed25519 of libsodium, from the optional package `sodium-native`. Every payload waits for a verification on
- * each hop.
+ * Ed25519 from libsodium, through the optional package `sodium-native`. Its speed matters, because every
+ * payload waits for a verification at each hop.
  */
 import { createRequire } from 'node:module';
 import { decodeHex, refuseOlderNode } from '../protocol/index.ts';
@@ -19,7 +19,10 @@ const signatureBytes = 64;
 
 let loaded: Result<Ed25519Library, string> | null = null;
 
-/** The library, or why this machine cannot load it. Tried once in the life of the process. */
+/**
+ * Returns the library, or the reason why this machine cannot load it. Loading is tried only once in each
+ * process.
+ */
 export function loadLibsodium(): Result<Ed25519Library, string> {
   loaded ??= load();
   return loaded;

@@ -12,7 +12,7 @@ import {
 } from 'node:crypto';
 import type { Agree, Sealing } from '../protocol/index.ts';
 
-/** DER of a PKCS#8 X25519 key, up to its 32 bytes (RFC 8410). */
+/** The DER prefix of a PKCS#8 X25519 key, which the key's 32 bytes follow (RFC 8410). */
 const pkcs8Head = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
 export const nodeSealing: Sealing = {
@@ -25,7 +25,7 @@ export const nodeSealing: Sealing = {
   hmacSha256: (key, message) => createHmac('sha256', key).update(message).digest(),
 };
 
-/** `privateKey`: 32 bytes. */
+/** Returns the X25519 key agreement for a private key of 32 bytes. */
 export function nodeAgreement(privateKey: Uint8Array): Agree {
   const key = createPrivateKey({ key: Buffer.concat([pkcs8Head, privateKey]), format: 'der', type: 'pkcs8' });
   return (publicKey) => agree(key, publicKey);
@@ -37,6 +37,6 @@ function agree(privateKey: KeyObject, recipient: Uint8Array): Uint8Array | null 
   try {
     return diffieHellman({ privateKey, publicKey });
   } catch {
-    return null; // OpenSSL derives nothing from a key of small order.
+    return null; // OpenSSL throws for a key of small order.
   }
 }

@@ -1,7 +1,7 @@
 /**
  * The signer of the daemon and of the simulation. It verifies with libsodium or OpenSSL. The two libraries
- * refuse different invalid keys, so the protocol's own checks come first. A test compares both with the plain
- * implementation.
+ * differ in which invalid keys they refuse, so the protocol's own checks run first. A test compares both with
+ * the plain implementation.
  */
 import { hash, type KeyObject } from 'node:crypto';
 import type { Signer } from '../ports/signer.ts';
@@ -27,12 +27,15 @@ interface KeyPair {
   readonly privateKey: KeyObject;
 }
 
-/** Parsed public keys kept, enough for the reports of all members of a large grove. */
+/**
+ * The number of parsed public keys that are cached. It is enough for the reports of all members of a large
+ * grove.
+ */
 const parsedKeysMax = 2_048;
 
 /**
- * Hashing is most of the work on a version above the default size. OpenSSL hashes it fastest, and does not
- * copy it.
+ * Whether a message is above the default size of a version. Such messages go to OpenSSL: hashing is most of
+ * the work on them, and OpenSSL hashes fastest and without a copy.
  */
 const isLong = (message: Uint8Array) => message.length > payloadBytesMax;
 

@@ -11,7 +11,7 @@ export const openssl: Ed25519Library = {
   },
 };
 
-/** Null when OpenSSL finds no point on the curve. */
+/** Parses a public key. Returns null if OpenSSL finds that it is not a point on the curve. */
 function parseKey(publicKey: string): KeyObject | null {
   try {
     return createPublicKey({ key: Buffer.from(spkiOfKey(publicKey)), format: 'der', type: 'spki' });

@@ -8,7 +8,7 @@ import { hashes, sign } from '@noble/ed25519';
 import { memoized, signatureDomains } from '../protocol/index.ts';
 import { seedOf } from './ed25519-library.ts';
 
-// A signature hashes the payload twice.
+// Give the library Node's native SHA-512, because signing hashes the payload twice.
 hashes.sha512 = (message) => hash('sha512', message, 'buffer');
 
 const versionDomain = Buffer.from(signatureDomains.payload);

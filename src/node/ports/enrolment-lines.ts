@@ -1,14 +1,17 @@
-/** The seam between enrolment and gossip: `enrolment` messages on greeted links. */
+/** The port between enrolment and gossip, which carries `enrolment` messages over greeted links. */
 import type { EnrolmentMessage } from '../protocol/joining/passed-enrolment.ts';
 
 /** The peer of one link. Each link has its own object. */
 export interface EnrolmentPeer {
   readonly fingerprint: string;
-  /** Lost when the link ends. */
+  /** Sends a message to the peer. The message is lost if the link ends. */
   send(message: EnrolmentMessage): void;
 }
 
-/** Called in the middle of a step of the actors. `gone` is the last call for a peer. */
+/**
+ * Hears of peers and their messages. Its methods are called in the middle of an actor's step, and `gone` is
+ * the last call for each peer.
+ */
 export interface EnrolmentListener {
   greeted(peer: EnrolmentPeer): void;
   heard(peer: EnrolmentPeer, message: EnrolmentMessage): void;
@@ -16,9 +19,12 @@ export interface EnrolmentListener {
 }
 
 export interface EnrolmentLines {
-  /** Of the leader that this node follows or is, and the members in ascending order. Null outside a grove. */
+  /**
+   * The fingerprints of the grove's leader, which may be this node, and of its members in ascending order.
+   * Null outside a grove.
+   */
   grove(): { readonly leaderFingerprint: string; readonly members: readonly string[] } | null;
   peers(): readonly EnrolmentPeer[];
-  /** Returns how to stop listening. */
+  /** Adds a listener, and returns a function that removes it. */
   listen(listener: EnrolmentListener): () => void;
 }

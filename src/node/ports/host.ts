@@ -2,7 +2,7 @@
 import type { MachineFacts } from '../protocol/reports/report-site.ts';
 import type { Result } from '../protocol/types.ts';
 
-/** `member` is this node's fingerprint. */
+/** One turn of the command `run`, for the root helper. `member` is this node's fingerprint. */
 export type HelperTurn = {
   readonly id: string;
   readonly turn: number;
@@ -20,41 +20,54 @@ export interface Host {
   /** Where the node listens, for reports. */
   addresses(): readonly string[];
   /**
-   * The time zone as it is set now: how many milliseconds local time is ahead of UTC at a moment. Default:
-   * UTC.
+   * Returns the machine's current time zone, as a function from a moment to the milliseconds by which local
+   * time is ahead of UTC. Defaults to UTC.
    */
   timeZone(): (atMs: number) => number;
   /**
-   * The same for a zone such as `Europe/Berlin`; null for an unknown one. Default: by Node's own zone data.
+   * Like `timeZone`, for a named zone such as `Europe/Berlin`. Null if the zone is unknown. By default it
+   * uses Node's own zone data.
    */
   namedZone(name: string): ((atMs: number) => number) | null;
   /** Debian's name for the processor's architecture. Default: that of this process. */
   architecture(): string;
-  /** Default: `answering`, as on a machine without a root helper. */
+  /**
+   * Whether the root helper answers. Defaults to `answering`, which also applies to a machine without a
+   * helper.
+   */
   helperState(): HelperState;
-  /** For `diagnose` without an app. Default: null, and the node refuses that. */
+  /**
+   * The node's diagnosis of itself, for `diagnose` without an app. Defaults to null, which makes the node
+   * refuse that request.
+   */
   diagnoseSelf(): SelfDiagnosis | null;
   /**
-   * Hands a turn of `run` to the root helper. `done` is not called for a turn that is worth repeating.
-   * Default: a refusal.
+   * Hands a turn of `run` to the root helper. `done` is not called if the turn failed in a way that a
+   * repetition may fix. By default, every turn is refused.
    */
   passRun(turn: HelperTurn, done: (answer: Result<string, string>) => void): void;
-  /** For the leader's inventory. Null when the system does not say. Cheap; never throws. */
+  /**
+   * Facts about the machine for the leader's inventory, or null if the system does not provide them. It is
+   * cheap and never throws.
+   */
   machine(): MachineFacts | null;
 }
 
-/** `awaited`: an answer is pending, and the helper may still be starting. */
+/**
+ * Whether the root helper answers. `awaited` means that an answer is pending, and the helper may still be
+ * starting.
+ */
 export type HelperState = 'answering' | 'awaited' | 'silent';
 
 /** Lines for an operator, the most important first. Secrets are not hidden yet. */
 export interface SelfDiagnosis {
   readonly facts: readonly string[];
-  /** Throws the errors of the store. */
+  /** The node's current problems. This may throw the store's errors. */
   problems(): readonly string[];
   readonly warnings: readonly string[];
 }
 
-/** Where a node writes its log; a pino logger fits. */
+/** Where a node writes its log. A pino logger satisfies this interface. */
 export interface NodeLog {
   debug(fields: object, message: string): void;
   info(fields: object, message: string): void;

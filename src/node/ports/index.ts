@@ -1,7 +1,4 @@
-/**
- * The seams between the actors and the world: one interface a file, implemented by the daemon and by the
- * simulation.
- */
+/** The ports between the actors and the outside world. The daemon and the simulation each implement them. */
 export type * from './clock.ts';
 export type * from './enrolment-store.ts';
 export type * from './host.ts';

@@ -1,4 +1,4 @@
-/** The record of what the keys of operators have made. */
+/** Records which operator's key created each token and authorised each other key. */
 
 /** The key with this fingerprint and label made a token, or authorised another key. */
 export interface Making {

@@ -1,15 +1,16 @@
 /**
- * The part of the store for what a node has seen of its grove, and no payload says. Each feature declares its
- * notes where it uses them. Notes end with the membership.
+ * The part of the store that keeps notes: facts that a node has observed about its grove, and that no payload
+ * contains. Each feature declares its notes where it uses them. All notes are deleted when the membership
+ * ends.
  */
 
-/** New values by the keys of their notes. They come from `Note.of`, and are joined by spreading. */
+/** New values for notes, by key. `Note.of` creates them, and object spread combines them. */
 export type NoteChanges = { readonly [key: string]: { readonly json: string } };
 
 export interface Note<Value> {
-  /** Its name in the database, which no release may change and no other note may have. */
+  /** The note's name in the database. It must be unique, and no release may change it. */
   readonly key: string;
-  /** What it reads as while nothing is stored, or null, or something unreadable. */
+  /** The value that is read if the note is missing, null or unreadable. */
   readonly absent: Value;
   of(value: Exclude<Value, undefined>): NoteChanges;
 }
@@ -32,7 +33,9 @@ export interface NotesStore {
    * null if there is none.
    */
   labelChosenFor(label: string): string | null;
-  /** Replaces that fingerprint durably. */
+  /**
+   * Durably records the fingerprint of the key for which an admin chose this label. Null clears the record.
+   */
   chooseLabel(label: string, fingerprint: string | null): void;
 }
 

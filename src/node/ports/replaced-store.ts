@@ -18,13 +18,16 @@ export interface ReplacedRow {
   readonly state: ReplacedState;
   /** RFC 3339 UTC. */
   readonly noticedAt: string;
-  /** Fingerprint of the peer that reported the replaced version; null when this node held it. */
+  /**
+   * The fingerprint of the peer that reported the replaced version, or null if this node held that version
+   * itself.
+   */
   readonly heardFrom: string | null;
-  /** Null unless the state is `undone`. */
+  /** The payload's changes that are no longer in force. Null unless the state is `undone`. */
   readonly undone: UndoneChanges | null;
 }
 
-/** A payload that a member handed over, verified. */
+/** A replaced payload that a member has sent to the leader, after its verification. */
 export interface HandedPayload {
   readonly canonical: Uint8Array;
   readonly signature: string;
@@ -36,8 +39,8 @@ export interface ReplacedStore {
   replacedPayloads(): readonly ReplacedRow[];
   isReplacedClosed(hash: string): boolean;
   /**
-   * Inserts or replaces the row of this hash, durably. With `payload`, that payload is set aside in the same
-   * transaction. Each state has its own bound; the oldest rows go.
+   * Durably inserts or replaces the row with this hash. If `payload` is given, it is set aside in the same
+   * transaction. The number of rows in each state is limited, and the oldest are deleted first.
    */
   noteReplaced(row: ReplacedRow, payload?: HandedPayload): void;
 }

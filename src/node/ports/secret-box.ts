@@ -5,24 +5,27 @@
  */
 import type { Result } from '../protocol/types.ts';
 
-/** The param a value belongs to: a sealed text moved to another place does not open. */
+/** The app and param that a secret belongs to. A sealed text cannot be opened for any other app or param. */
 export interface SecretPlace {
   readonly app: string;
   readonly param: string;
 }
 
-/** `message` is printable, says what an operator can do, and never holds a value or a key. */
+/**
+ * Why sealing or opening failed. `message` is printable, says what an operator can do, and never contains a
+ * value or a key.
+ */
 export interface SecretFailure {
   /** Only `open` fails with `key_missing`, because `seal` makes a key when there is none. */
   readonly kind: /** Values were sealed, and the key file is gone. */
     | 'key_missing'
     /** Group or others may read the key file. */
     | 'key_exposed'
-    /** The key file cannot be read or made, or is no key. */
+    /** The key file cannot be read or created, or does not contain a key. */
     | 'key_unusable'
-    /** Sealed with another key. */
+    /** The text was sealed with another key. */
     | 'wrong_key'
-    /** Altered, or sealed for another place. */
+    /** The text was altered, or was sealed for another app or param. */
     | 'damaged'
     /** The text is not a sealed value, or a newer version of the program wrote it. */
     | 'unknown_format';
@@ -30,7 +33,9 @@ export interface SecretFailure {
 }
 
 export interface SecretBox {
-  /** Plain ASCII text without white space. Two sealings of one value differ. */
+  /**
+   * Encrypts a value into ASCII text without white space. Sealing the same value twice gives different texts.
+   */
   seal(value: string, place: SecretPlace): Result<string, SecretFailure>;
   open(sealed: string, place: SecretPlace): Result<string, SecretFailure>;
 }

@@ -17,14 +17,14 @@ export interface Signer {
   /** True when `signature` (128 hex) by `publicKey` (64 hex) over `message` is valid. Never throws. */
   verify(signature: string, message: Uint8Array, publicKey: string): boolean;
   /**
-   * The X25519 secret shared with a public key, by the Montgomery form of the node's own key; null for a key
-   * of small order. Only HPKE uses it, to open secrets and passed enrolments: the result never leaves the
-   * node.
+   * Computes the X25519 shared secret with a public key, using the Montgomery form of the node's own key.
+   * Null for a key of small order. Only HPKE uses it, to open secrets and forwarded enrolments, so the result
+   * never leaves the node.
    */
   agree(publicKey: Uint8Array): Uint8Array | null;
   /**
-   * A fast library for wrapping keys of secrets. Without this method the implementation in plain JavaScript
-   * wraps the key, in the same format.
+   * A fast library for wrapping the keys of secrets. If it is absent, plain JavaScript wraps them in the same
+   * format.
    */
   readonly sealing?: Sealing;
   /** Lowercase hex SHA-256. */

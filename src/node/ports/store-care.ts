@@ -7,10 +7,15 @@ export type { Healing, RejoinRoute };
 
 /** The number of the newest recovery file that was made from this database. */
 export const recordSerialNote = declareNote<number | undefined>('recordSerial', undefined);
-/** Set until the node has the confirmed version again. */
+/**
+ * How a healed member finds its grove. The note is set until the member has its last confirmed version again.
+ */
 export const rejoinRouteNote = declareNote<RejoinRoute | null>('wayBack', null);
 export const healingNote = declareNote<Healing | null>('healing', null);
-/** On the leader: when it found that its database had lost writes, and the id for `dismiss`. */
+/**
+ * On the leader: when it found that its database had lost writes, and the id with which an operator can
+ * `dismiss` that problem.
+ */
 export const lostWritesNote = declareNote<Pick<Healing, 'at' | 'id'> | null>('lostWrites', null);
 
 export interface StoreCondition {
@@ -26,8 +31,8 @@ export interface StoreCondition {
   /** The damage that was found and is not healed, as on a leader. */
   readonly damage: string | null;
   /**
-   * Only one failed call has shown `damage`, as a passing read error does. The check of every page is still
-   * to come.
+   * Set if `damage` is known only from one failed call, which a temporary read error could also cause. The
+   * check of every database page is still to come.
    */
   readonly isUnchecked?: true;
   /** The damage that the last opening of the store has healed. */
@@ -38,23 +43,28 @@ export type StoreNews =
   /** The condition has changed. */
   | 'changed'
   /**
-   * A regular check has found every page whole. It is time for the checks that the store cannot make itself.
+   * A regular check has found every database page intact. This is the time to run the checks that the store
+   * cannot do itself.
    */
   | 'checked'
   /**
-   * The database is damaged, its disk takes writes again, or something lost can be read again. Repeated until
-   * `reopen` is called.
+   * The store should be reopened, because the database is damaged, its disk accepts writes again, or lost
+   * data is readable again. This news is repeated until `reopen` is called.
    */
   | 'reopen-due';
 
 export interface StoreCare {
-  /** Reads no file. */
+  /** The store's current condition. The call reads no file. */
   condition(): StoreCondition;
-  /** Never tells inside a call of the store. Returns a function that ends the watch. */
+  /**
+   * Calls `tell` with the store's news, but never during another call of the store. Returns a function that
+   * ends the watch.
+   */
   watch(tell: (news: StoreNews) => void): () => void;
   /**
-   * Resolves when the recovery file has all that is stored now, or could not be written. Null when the node
-   * keeps none. Never rejects, and writes nothing in this turn of the event loop.
+   * Brings the recovery file up to date. The promise resolves when the file is written or the write has
+   * failed, and never rejects. Nothing is written in the current turn of the event loop. Returns null if the
+   * node keeps no recovery file.
    */
   saveRecoveryFile(): Promise<void> | null;
   /**

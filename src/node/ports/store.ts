@@ -22,25 +22,37 @@ import type { StoreCare } from './store-care.ts';
 
 export type StoreErrorCode = 'disk_full' | 'busy' | 'corrupt' | 'newer_schema' | 'locked_by_process' | 'io';
 
-/** The floor a node keeps after leaving a grove: joining again below it needs the operator's word. */
+/**
+ * The highest version of a grove that a node held before it left, kept as rollback protection. Joining again
+ * at a lower version needs the operator's consent.
+ */
 export interface GroveFloor {
   readonly groveId: string;
-  /** Who began the grove: the founder, or its recovery key. */
+  /** The fingerprint of the key that began the grove: the founder's, or the recovery key after a recovery. */
   readonly leaderFingerprint: string;
   readonly seqMax: number;
-  /** The term chain of that number, under the name that the database and the recovery file have for it. */
+  /**
+   * The chain of terms that `seqMax` belongs to. The field is called `line` because the database and the
+   * recovery file use that name.
+   */
   readonly line?: string;
 }
 
-/** A current or former payload. The leader's key is null in databases older than the storage of keys. */
+/**
+ * A current or former payload. The leader's key is null if the payload was stored by a release that did not
+ * yet store keys.
+ */
 export type KeptPayload = Omit<SignedPayload, 'leader_key'> & { readonly leader_key: string | null };
 
-/** What this node is a member of, as one row of `grove_membership` and the rows beside it. */
+/** This node's membership, as stored in the row of `grove_membership` and its related rows. */
 export interface StoredMembership {
   readonly groveId: string;
   readonly role: Role;
   readonly leaderFingerprint: string;
-  /** 64 hex digits, raw key, stored at first sight. Null as in `KeptPayload`. */
+  /**
+   * The leader's raw public key as 64 hex digits, stored when it is first seen. Null in an old database, as
+   * in `KeptPayload`.
+   */
   readonly leaderKey: string | null;
   readonly current: VersionId;
   readonly signed: KeptPayload;
@@ -53,7 +65,7 @@ export interface StoredMembership {
 export interface FollowedRows {
   /** This node's own values. */
   readonly params: readonly Param[];
-  /** The node's label, in the form of a param. Absent: as before. */
+  /** The node's label in the form of a param. If this is absent, the stored label stays unchanged. */
   readonly facts?: readonly Param[];
 }
 
@@ -74,21 +86,24 @@ export interface PayloadCommit extends FollowedRows {
   readonly canonical: Uint8Array;
   /** The typed view of `canonical`. */
   readonly payload?: Payload;
-  /** The typed view of the payload in force, which spares the store reading it when a term chain ends. */
+  /**
+   * The typed view of the payload that is in force until this commit. It saves the store from reading that
+   * payload when a chain of terms ends.
+   */
   readonly previous?: Payload;
   readonly signature: string;
-  /** The members of the payload, for the projections. */
+  /** The payload's members, for the tables that the store derives from it. */
   readonly members: readonly Member[];
   /**
-   * Members of the previous payload that this one no longer lists. Remembered, so that their dials are
-   * answered `revoked`.
+   * The members of the previous payload that this one no longer lists. The store remembers them, so that
+   * their dials are refused with `revoked`.
    */
   readonly removedFingerprints: readonly string[];
-  /** The secrets that those members could read. */
+  /** The secrets that the removed members could read. */
   readonly exposures?: readonly Exposure[];
-  /** The same for members that this payload takes out of groups. */
+  /** The secrets that members could read through the groups from which this payload removes them. */
   readonly groupExposures?: readonly Exposure[];
-  /** The same for leaders and standbys whose role this payload ends. */
+  /** The secrets that leaders and standbys could read through a role that this payload ends. */
   readonly roleExposures?: readonly Exposure[];
   /** The labels that this payload takes from members. */
   readonly formerLabels?: readonly string[];
@@ -101,24 +116,25 @@ export interface PayloadCommit extends FollowedRows {
    */
   readonly revokesUs: boolean;
   /**
-   * True only when a fork is settled: same seq, smaller hash. Otherwise the commit must raise the seq or it
-   * throws.
+   * True only when a fork is settled by a payload with the same `seq` and a smaller hash. Otherwise the
+   * commit throws unless it raises the `seq`.
    */
   readonly replacesSameSeq: boolean;
   /**
-   * After a change of the leader: the newest stored payload that the new history builds on. Later stored ones
-   * are set aside.
+   * Set after a change of leader: the number of the newest stored payload that the new history builds on.
+   * Later stored payloads are set aside.
    */
   readonly sharedUpTo?: number;
-  /** The payload in force until now, if the leader has to hear of it. */
+  /** The payload that this commit replaces, if the leader has to be told of it. */
   readonly replaced?: { readonly seq: number; readonly hash: string; readonly state: 'doubted' | 'left-out' };
   /**
-   * The first payload of a grove that takes the place of the stored one: that one is left with this floor.
+   * Set if this is the first payload of a grove that replaces the stored grove. The node then leaves the
+   * stored grove, and keeps this floor for it.
    */
   readonly leaves?: GroveFloor;
-  /** For leaders: what the operator asked for, in the audit log of the same transaction. */
+  /** On the leader: the operator's request, which is written to the audit log in the same transaction. */
   readonly audit?: AuditEntry;
-  /** For leaders: what the operator said of the version. */
+  /** On the leader: the message that the operator gave for the version. */
   readonly message?: string;
 }
 
@@ -129,7 +145,7 @@ export interface AuditEntry {
   readonly summary: string;
 }
 
-/** A stored version without its payload, and so not checked for damage. */
+/** A stored version without its payload. It is not checked for damage, because the payload is not read. */
 export interface VersionHead {
   readonly seq: number;
   readonly signature: string;
@@ -171,15 +187,18 @@ export interface ReportRow {
   readonly fingerprint: string;
   /** Verified before it was kept. */
   readonly report: Report;
-  /** When it came, by the clock of this node, RFC 3339 UTC. */
+  /** When the report arrived, by this node's clock, in RFC 3339 UTC. */
   readonly heardAt: string;
-  /** Time of the first report with the current version, apps and problems. */
+  /** Since when the member has reported its current version, apps and problems. */
   readonly since: string;
-  /** On the leader: the version in the first report that it had of the member. */
+  /** On the leader: the version in the first report that the leader received from this member. */
   readonly firstSeq?: number | undefined;
 }
 
-/** A payload kept aside: created in the future, or a jump too wide to take without the operator. */
+/**
+ * A payload that is kept for later, because it is dated in the future, or because its number jumps too far
+ * ahead to accept without the operator.
+ */
 export interface ParkedPayload extends VersionId {
   readonly signed: SignedPayload;
   readonly reason: 'created_in_future' | 'seq_jump';
@@ -187,7 +206,7 @@ export interface ParkedPayload extends VersionId {
   readonly parkedAt: string;
 }
 
-/** Two payloads the leader signed under one number. */
+/** One of two payloads that the leader signed with the same number. */
 export interface ForkEvidence {
   readonly seq: number;
   readonly hash: string;
@@ -199,7 +218,7 @@ export interface ForkEvidence {
 export interface RefusedPayload {
   readonly hash: string;
   readonly reason: string;
-  /** RFC 3339 UTC; forgotten after it. */
+  /** When the refusal is forgotten, in RFC 3339 UTC. */
   readonly until: string;
 }
 
@@ -212,7 +231,10 @@ export interface StoredEvent {
   readonly data: JsonObject;
 }
 
-/** Events from one point on. `gap` says which were lost to a reader that came too late or read too slowly. */
+/**
+ * What a subscriber of the events receives. A `gap` marks the events that it missed, because it subscribed
+ * too late or read too slowly.
+ */
 export type EventDelivery =
   | { readonly kind: 'event'; readonly event: StoredEvent }
   | { readonly kind: 'gap'; readonly from: string; readonly to: string }
@@ -243,7 +265,7 @@ export interface GroveRepair {
 export interface LeadingKeyRow {
   readonly fingerprint: string;
   readonly label: string | null;
-  /** The best term chain that its grants begin; null without a grant. */
+  /** The best chain of terms that this key's grants can begin. Null if the key has no grant. */
   readonly termChain: string | null;
   /** The operator said that the machine with this key is destroyed. */
   readonly isDestroyed: boolean;
@@ -251,13 +273,13 @@ export interface LeadingKeyRow {
 
 export interface GroveStore extends ReplacedStore, NotesStore {
   membership(): StoredMembership | null;
-  /** The payload of the membership, which is read and verified only once. All callers share it. */
+  /** The payload in force. It is read and verified only once, so all callers share the same object. */
   inForce(): PayloadInForce | null;
-  /** Durable (fsync) when it returns. */
+  /** Stores a payload, and waits until it is on the disk (fsync). */
   commitPayload(commit: PayloadCommit): void;
   /**
-   * The same without waiting for the disk: it survives a killed process at once, and a power failure a second
-   * later.
+   * Like `commitPayload`, but does not wait for the disk. The payload survives a killed process at once, and
+   * a power failure after about a second.
    */
   commitPayloadUnflushed(commit: PayloadCommit): void;
   /**
@@ -268,41 +290,49 @@ export interface GroveStore extends ReplacedStore, NotesStore {
   floor(groveId: string, leaderFingerprint: string): GroveFloor | null;
   /** This node's own values. */
   params(): readonly ParamRow[];
-  /** Replaces the rows without a new payload. */
+  /** Replaces the rows of this node's values without storing a new payload. */
   projectParams(rows: FollowedRows, seq: number): void;
   /** The message of the version with this hash; null unless this node published it with one. */
   messageOf(hash: string): string | null;
   /** Fingerprints of removed members of this grove, with the number of the payload that removed each. */
   formerMembers(): readonly { readonly fingerprint: string; readonly removedAtSeq: number }[];
   /**
-   * The secrets that former members could read, as far as their removals were stored with them, and those of
-   * members that left a group or lost a role.
+   * The secrets that members could read before they were removed, left a group or lost a role. A removal is
+   * covered only if its secrets were stored with it.
    */
   exposures(): readonly Exposure[];
-  /** Newest first. `beforeSeq` is exclusive. */
+  /** The stored versions below `beforeSeq`, newest first. */
   history(options: { readonly limit: number; readonly beforeSeq?: number }): readonly StoredVersion[];
-  /** As `history`, at a small part of its cost. */
+  /** Like `history`, but without the payloads, which makes it much cheaper. */
   historyHeads(options: { readonly limit: number; readonly beforeSeq: number }): readonly VersionHead[];
   payloadAt(seq: number): StoredVersion | null;
-  /** False: that version has no trial. It is neither verified nor parsed for this. */
+  /**
+   * A quick test that neither verifies nor parses the version. False means that it certainly has no trial.
+   */
   mayHaveTrial(seq: number): boolean;
-  /** Newest first. */
+  /** The versions that were set aside, newest first. */
   setAside(): readonly SetAsideVersion[];
   /** As `setAside`, without reading the payloads. */
   setAsideHeads(): readonly SetAsideHead[];
-  /** By number, the newest one; or by the beginning of its hash. */
+  /**
+   * Finds a set-aside version by its number or by the beginning of its hash. If several have that number, it
+   * returns the newest.
+   */
   setAsideAt(name: number | string): SetAsideVersion | null;
 
-  /** Leaders and standbys of the terms that ended while this node held them. */
+  /** The keys of the leaders and standbys of past terms that this node saw end. */
   leadingKeys(): readonly LeadingKeyRow[];
-  /** Holds until a payload removes the key again. */
+  /**
+   * Records that the machine with this key is destroyed. The mark lasts until a payload removes the key
+   * again.
+   */
   markDestroyed(fingerprint: string): void;
 
   peers(): readonly PeerRow[];
   /** Writes address book rows in one batch; not fsynced (losing the last batch at power loss is harmless). */
   savePeers(rows: readonly PeerRow[]): void;
 
-  /** Of members that the payload in force lists, ascending by fingerprint. */
+  /** The stored reports of the members that the payload in force lists, in ascending order of fingerprint. */
   reports(): readonly ReportRow[];
   /**
    * Stores a batch of reports and skips those older than the stored ones. Not flushed, because later reports
@@ -311,28 +341,31 @@ export interface GroveStore extends ReplacedStore, NotesStore {
   keepReports(rows: readonly ReportRow[]): void;
 
   parked(): readonly ParkedPayload[];
-  /** At most `parkedPayloadsMax`; the oldest goes. */
+  /** Stores a parked payload. Above `parkedPayloadsMax`, the oldest one is deleted. */
   park(parked: ParkedPayload): void;
   forkEvidence(): readonly ForkEvidence[];
-  /** Idempotent by seq and hash; at most `forkEvidenceMax`, the oldest go. */
+  /**
+   * Stores evidence of a fork, and ignores entries whose `seq` and hash are stored already. Above
+   * `forkEvidenceMax`, the oldest are deleted.
+   */
   keepForkEvidence(evidence: readonly ForkEvidence[]): void;
   refused(now: string): readonly RefusedPayload[];
   /**
-   * Not fsynced: a lost refusal costs one more look. At most `refusedPayloadsMax`; those forgotten soonest
-   * go.
+   * Remembers a refused payload. The write is not fsynced, because losing it only means that the payload is
+   * checked again. Above `refusedPayloadsMax`, the refusals that expire soonest are deleted.
    */
   refuse(refused: RefusedPayload): void;
 
   /**
-   * Appends in one batch whose ids ascend beyond the newest kept (otherwise it throws); survives a killed
-   * process, not fsynced. Bounded: the oldest go.
+   * Appends a batch of events, and throws unless their ids ascend from the newest stored id. The batch
+   * survives a killed process, but is not fsynced. When the log is full, the oldest events are deleted.
    */
   appendEvents(events: readonly StoredEvent[]): void;
   /** Events after `since` (exclusive), oldest first. */
   eventsSince(since: string | null, limit: number): readonly StoredEvent[];
   /**
-   * Returns a look-up of who asked for a stored version between these numbers. The events say so only for
-   * versions that this node published.
+   * Returns a function that tells who requested a stored version between these two numbers. The answer comes
+   * from the events, so it is known only for versions that this node published.
    */
   publishers(
     fromSeq: number,
@@ -341,10 +374,14 @@ export interface GroveStore extends ReplacedStore, NotesStore {
   /** The oldest and newest ids kept, or null when there are none. */
   eventBounds(): { readonly oldest: string; readonly newest: string } | null;
   appendAudit(entry: AuditEntry): void;
-  /** Newest first. With `before`, only entries with a lower id. */
+  /**
+   * The entries of the audit log, newest first. If `before` is given, only entries with a lower id are
+   * returned.
+   */
   audit(limit: number, before?: number): readonly (AuditEntry & { readonly id: number })[];
   /**
-   * What `reports`, `parked`, `forkEvidence`, `eventsSince` and `audit` left out, because it cannot be read.
+   * Counts the unreadable rows that `reports`, `parked`, `forkEvidence`, `eventsSince` and `audit` have
+   * skipped.
    */
   damaged(): readonly DamagedRows[];
 

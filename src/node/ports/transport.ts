@@ -1,9 +1,10 @@
 /**
- * The seam between gossip and the network: authenticated links that carry lines.
+ * The port between gossip and the network: authenticated links that carry lines.
  *
- * Promises of every implementation: lines on one link arrive in the order they were sent, once, or the link
- * closes; nothing is delivered before `open`; no callback runs inside the call that caused it being
- * registered; `closed` is called exactly once per link and nothing follows it; no method throws.
+ * Every implementation promises the following. The lines of a link arrive once and in the order in which they
+ * were sent, or else the link closes. Nothing is delivered before `open`. No callback runs during the call
+ * that registers it. `closed` is called exactly once for each link, and is its last callback. No method
+ * throws.
  */
 import type { PeerTarget } from '../protocol/dialling/plan-round.ts';
 
@@ -16,8 +17,8 @@ export interface LinkClosed {
    */
   readonly by: 'us' | 'peer' | 'transport';
   /**
-   * Application close code when `by` is `us` or `peer`, otherwise the transport's error code, or null where
-   * there is none: a time-out, or a TCP connection that broke off.
+   * The application's close code if `by` is `us` or `peer`, and otherwise the transport's error code. Null if
+   * there is no code, as after a time-out or a broken TCP connection.
    */
   readonly code: number | null;
   /** Printable text, at most 256 characters. */
@@ -32,7 +33,10 @@ export interface LinkHandler {
    * being closed with `protocol_error`.
    */
   malformed(detail: string): void;
-  /** The capacity that bounds the peer's lines. Absent or undefined: the default. */
+  /**
+   * The payload capacity that limits the size of the peer's lines. If the method is absent or returns
+   * undefined, the default applies.
+   */
   capacity?(): number | undefined;
   /** The peer has read all waiting bytes. Called only after `send` had to queue some. */
   drained?(): void;
@@ -46,52 +50,57 @@ export interface LinkHandler {
 export interface FileChannel {
   /** Queues one frame. A peer that leaves more than 1 MiB unread loses the link. */
   send(frame: Uint8Array): void;
-  /** Bytes that still wait for the peer to read what came before. */
+  /** The number of queued bytes that cannot be sent until the peer has read earlier ones. */
   readonly waitingBytes: number;
 }
 
 export interface FileHandler {
-  /** Called first. On an inbound link it waits for the dialler to open the stream. */
+  /**
+   * Called before any other method. On an inbound link, it is called only once the dialling side has opened
+   * the stream.
+   */
   opened(channel: FileChannel): void;
   frame(bytes: Uint8Array): void;
-  /** Nothing waits any more. Called only after `send` had to queue some bytes. */
+  /** All queued bytes have been sent. This is called only after `send` had to queue some. */
   drained(): void;
 }
 
 export interface Link {
-  /** Unique within the process, never reused. */
+  /** The link's id, which is never reused within the process. */
   readonly id: string;
   readonly direction: 'inbound' | 'outbound';
   /** The peer's fingerprint, proved by the handshake. */
   readonly fingerprint: string;
-  /** The key it is of, 64 hex digits; absent where links have no handshake. */
+  /** The peer's public key as 64 hex digits. Absent if the transport has no handshake. */
   readonly publicKey?: string;
   /**
-   * Where the peer can be dialled as far as this end knows, `ip:port` or `[ip]:port`. Port 0: the peer did
-   * not say. `name:port` where a proxy looked the name up.
+   * The address at which the peer can be dialled, as far as this end knows: `ip:port` or `[ip]:port`, or
+   * `name:port` if a proxy resolved the name. The port is 0 if the peer did not name one.
    */
   readonly address: string;
   /** Starts delivery. Lines that arrived earlier are delivered first. Call once. */
   open(handler: LinkHandler): void;
-  /** Bytes of lines sent that still wait for the peer to read what came before. */
+  /** The number of queued bytes that cannot be sent until the peer has read earlier ones. */
   readonly waitingBytes: number;
   /** Bytes received of a line that is not complete yet. Absent where lines arrive in one piece. */
   readonly arrivingBytes?: number;
   /** The size limit of the arriving line. Above the default in a grove with a raised capacity. */
   readonly arrivingBytesMax?: number;
   /**
-   * `arrivingBytes` and the bytes of all complete lines of 1 KiB or more. It grows while a payload arrives.
+   * The sum of `arrivingBytes` and the sizes of all complete lines of 1 KiB or more, so it grows while a
+   * payload arrives.
    */
   readonly receivedBytes?: number;
   /**
-   * Queues one line (newline added here). Returns false, and closes the link as `busy`, when the peer has not
-   * read `bufferedBytesMaxFor` the longest waiting line. The line must not be changed afterwards.
+   * Queues one line, and adds its newline. If the peer leaves more bytes unread than `bufferedBytesMaxFor`
+   * allows for the longest waiting line, it closes the link as `busy` and returns false. The caller must not
+   * change the line afterwards.
    */
   send(line: Uint8Array): boolean;
   /**
-   * Starts the delivery of frames for files; earlier ones come first. A later handler replaces this one. Call
-   * it only when the peer has announced files, because any other peer closes the link. Absent: the link
-   * cannot carry files.
+   * Starts the delivery of frames for files, beginning with those that arrived earlier. A later call replaces
+   * the handler. Call it only if the peer has announced that it supports files, because any other peer closes
+   * the link. The method is absent if the link cannot carry files.
    */
   openFiles?(handler: FileHandler): void;
   /** From now on lines may travel compressed. Call it only when the peer has announced that it reads them. */
@@ -113,7 +122,7 @@ export interface DialFailure {
     | 'tls'
     | 'closed'
     | 'invalid_address'
-    /** Nobody this machine asks knows an address for the name. */
+    /** The host name could not be resolved. */
     | 'unknown_name'
     | 'shutting_down';
   /** The application close code the peer gave, when it gave one. */
@@ -131,41 +140,49 @@ export interface DialHandler {
   failed(failure: DialFailure): void;
 }
 
-/** What to answer a peer that completed a handshake: null to let it in, otherwise how to close. */
+/**
+ * The trust gate's verdict on a peer that has completed a handshake: null admits it, and otherwise the link
+ * is closed with this code and reason.
+ */
 export type TrustVerdict = null | { readonly code: number; readonly reason: string };
 
 /** How a request for an introduction ended. */
 export interface Introduction {
-  /** Of the node that answered, proved by the handshake; null when none did. */
+  /** The fingerprint of the node that answered, proved by the handshake. Null if no node answered. */
   readonly fingerprint: string | null;
-  /** The line that it sent; null when it sent no whole one. */
+  /** The line that the node sent, or null if it sent no complete line. */
   readonly line: Uint8Array | null;
-  /** Bytes that it sent after the handshake. */
+  /** The number of bytes that the node sent after the handshake. */
   readonly bytes: number;
 }
 
 export interface LinkTransport {
   /**
-   * The addresses other nodes can dial, real ports, advertised ones first. Advertised names are among them.
+   * The addresses that other nodes can dial, with the ports actually in use. Advertised addresses, which may
+   * be host names, come first.
    */
   addresses(): readonly string[];
-  /** Inbound links, each after its fingerprint passed the trust gate. Returns how to stop listening. */
+  /**
+   * Calls `accept` for each inbound link whose fingerprint has passed the trust gate. Returns a function that
+   * stops listening.
+   */
   listen(accept: (link: Link) => void): () => void;
   /**
-   * Dials one address, or the addresses that a name stands for now, and pins the fingerprint. Exactly one
-   * handler method is called, once, unless cancelled first.
+   * Dials an address, or all addresses that a host name resolves to, and accepts only the target's
+   * fingerprint. Exactly one method of the handler is called, once, unless the returned function cancels the
+   * dial first.
    */
   dial(target: PeerTarget, handler: DialHandler): () => void;
   /**
-   * Whether a new connection from a new source port reaches this node at this address. It has a temporary key
-   * and no stream, so it is no link. `done` is called once, within five seconds. Absent: the transport cannot
-   * tell.
+   * Tests whether a new connection from a new source port reaches the target node at its address. The
+   * connection has a temporary key and no stream, so it is not a link. `done` is called once, within five
+   * seconds.
    */
   probe(target: PeerTarget, done: (isReached: boolean) => void): void;
   /**
    * Connects to whichever node answers at this address, sends nothing, and reads one line. The connection is
-   * no link. `done` is called once, unless the request is cancelled first. A `roster` line may come first.
-   * The line then has the bounds of `provenCapacity`.
+   * not a link. `done` is called once, unless the returned function cancels the request first. If a `roster`
+   * line comes first, `provenCapacity` decides from it how long the following line may be.
    */
   askIntroduction(
     address: string,
@@ -173,16 +190,17 @@ export interface LinkTransport {
     provenCapacity?: (fingerprint: string, roster: Uint8Array) => number | undefined,
   ): () => void;
   /**
-   * Sends a line, after the roster if there is one, to each node that asks and passes the trust gate; null
-   * refuses it. One offer at a time. Returns how to stop.
+   * Answers each node that asks for an introduction and passes the trust gate: it gets the roster, if there
+   * is one, and then the line from `lineFor`. If that line is null, the node is refused. Only one offer can
+   * be active at a time. Returns a function that ends the offer.
    */
   offerIntroductions(
     lineFor: (fingerprint: string) => Uint8Array | null,
     roster?: () => Uint8Array | null,
   ): () => void;
   /**
-   * Replaces the live trust gate of the gossip protocol; open links it refuses are closed as it says. Only a
-   * new inbound connection has an `address`.
+   * Replaces the trust gate of the gossip protocol. Open links that the new gate refuses are closed with its
+   * code and reason. `judge` gets an `address` only for a new inbound connection.
    */
   setTrust(judge: (fingerprint: string, address?: string) => TrustVerdict): void;
 }

@@ -18,13 +18,16 @@ const keyBytes = 32;
 const nonceBytes = 12;
 const tagBytes = 16;
 const keyIdBytes = 6;
-/** Only the head: a counted repetition over megabytes of data overflows the stack. */
+/**
+ * Matches only the beginning of a sealed text, because a counted repetition over megabytes of data would
+ * overflow the stack.
+ */
 const headPattern = /^s1\.([\w-]{8})\.([\w-]{16})\.(?=[\w-]{22})/;
 
 type KeyResult = Result<Buffer | null, SecretFailure>;
 type Refused = { readonly ok: false; readonly reason: SecretFailure };
 
-/** Reads or creates the key only when it is first needed. */
+/** Opens the secret box of a data directory. The key is read or created only when it is needed. */
 export function openSecretBox(dataDirectory: string): SecretBox {
   const path = join(dataDirectory, secretKeyFileName);
   return {
@@ -68,7 +71,7 @@ export function openSecretBox(dataDirectory: string): SecretBox {
   };
 }
 
-/** The key in a data directory. Null when its file is gone or has another size. */
+/** Reads the key in a data directory. The value is null if the key file is missing or has the wrong size. */
 export function readSecretKey(dataDirectory: string): KeyResult {
   return readKey(join(dataDirectory, secretKeyFileName));
 }
@@ -91,7 +94,10 @@ function unseal(cipher: DecipherGCM, data: Buffer, place: SecretPlace): Result<s
   }
 }
 
-/** Associated data: unambiguous, whatever the names hold. */
+/**
+ * The associated data that binds a sealed value to its app and param. JSON keeps it unambiguous, whatever
+ * characters the names contain.
+ */
 function boundTo({ app, param }: SecretPlace): Buffer {
   return Buffer.from(JSON.stringify(['seedling app param', app, param]));
 }
@@ -105,8 +111,8 @@ function fromText(text: string): Buffer {
 }
 
 /**
- * Null when there is none, or only a damaged file. Read each time: a key that was replaced or opened to
- * others is noticed at once.
+ * Reads the key file. The value is null if the file is missing or has the wrong size. The file is read at
+ * each use, so that a replaced key or loosened permissions are noticed at once.
  */
 function readKey(path: string): KeyResult {
   let descriptor: number;
@@ -134,7 +140,7 @@ function readKey(path: string): KeyResult {
 function createKey(path: string): Buffer | Refused {
   const key = randomBytes(keyBytes);
   try {
-    // An operator may still find the key in the damaged file.
+    // Keep a damaged key file under another name, because an operator may still recover the key from it.
     if (lstatSync(path, { throwIfNoEntry: false })?.isFile()) renameSync(path, `${path}.damaged`);
     createFileDurably(path, key, 0o600);
     return key;
