@@ -21,7 +21,7 @@ type Table = Map<string, Child & { readonly logic: AnyActorLogic }>;
  */
 const tables = new WeakMap<object, Table>();
 
-/** Makes the table of one node. Returns `children` for its supervisor's input. */
+/** Creates the table of one node, and returns the `children` object for its supervisor's input. */
 export function openTable(children: Children) {
   const table: Table = new Map();
   const terms = addRows(table, children);

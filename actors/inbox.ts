@@ -97,8 +97,8 @@ export class Inbox {
   }
 
   /**
-   * Runs `read` synchronously, for a callback that must return a value to its port or builds the event to
-   * send. If `read` throws, the actor fails and the result is null.
+   * Runs `read` synchronously. This is for a callback that must return a value to its port, or that builds
+   * the event to send. If `read` throws, the actor fails and the result is null.
    */
   readNow<Result>(read: () => Result): Result | null {
     try {

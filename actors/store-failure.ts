@@ -32,7 +32,7 @@ export function orWarning<Answer>(
   });
 }
 
-/** Why the store has failed during `attempt`; null if it has not. */
+/** Runs `attempt`, and returns the text of the store's error, or null if there was none. */
 export function storeFailureOf(attempt: () => void): string | null {
   try {
     attempt();

@@ -1,7 +1,7 @@
 /** Narrows an event to the type that an action or a guard was written for. */
 
 /**
- * The event with its exact type. Throws when a chart runs an action on an event that the action was not
+ * Returns the event with its exact type. Throws if a chart runs an action on an event that the action was not
  * written for.
  */
 export function expectType<Event extends { readonly type: string }, Type extends Event['type']>(

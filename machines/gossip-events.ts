@@ -39,7 +39,7 @@ export type SupervisorToTree = Exclude<
 
 export interface ReportsInput {
   readonly ownFingerprint: string;
-  /** Null outside a grove. */
+  /** The node's membership, or null outside a grove. */
   readonly membership: RelayMembership | null;
   readonly known: RelayState['known'];
 }

@@ -30,7 +30,8 @@ export function reasonSeals(
     const reason = JSON.stringify([own, output, ofUndo]);
     const known = kept.get(app);
     if (known?.reason === reason && known.leaderKey === leaderKey) return known.sealed;
-    // The app's own secrets are hidden already, but its command may have printed the file of another app.
+    // Hide the secrets of all apps. The app's own are hidden already, but its command may have printed
+    // another app's file.
     const secrets = secretsOfApps();
     const place = { author: signer.fingerprint, app };
     const hide = (text: string) => hideSecrets(text, secrets);

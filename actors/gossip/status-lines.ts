@@ -101,7 +101,8 @@ export class StatusLines {
         const lines = this.#part().statusLines();
         const printed = JSON.stringify(lines);
         if (printed === this.#own.printed) return this.#own;
-        // The app's own secrets are hidden already, but its check may have printed the file of another app.
+        // Hide the secrets of all apps. The app's own are hidden already, but its check may have printed
+        // another app's file.
         const secrets = this.#part().secrets();
         const shown = lines.map((line) => ({ ...line, text: statusText(hideSecrets(line.text, secrets)) }));
         this.#own = { printed, lines: shown };

@@ -23,7 +23,7 @@ export function listenerActor(
       const { transport, store } = ports;
       const tell = (event: WorldChanged) => sendBack(event);
 
-      /** Former members, with the number of the first payload here that did not list them. */
+      /** For each former member, the number of the first stored payload that no longer listed it. */
       let removedAt: ReadonlyMap<string, number> = new Map();
 
       /**
@@ -50,7 +50,8 @@ export function listenerActor(
       const stopOffering = offerIntroductions(needs, inbox);
       const tellChange = (what: WorldChanged['what']) => {
         tell({ type: 'world.changed', what, ownAddresses: transport.addresses() });
-        // A forward step of the clock looks like sleep, so both count as a moved clock.
+        // The reports actor is told of a moved clock after sleep too, because a clock that is set forward
+        // looks the same as sleep.
         if (what !== 'network')
           sendFrom(self, system.get(reportsName), { type: 'clock.moved' } satisfies ToReports);
       };
@@ -100,8 +101,8 @@ export function listenerActor(
         });
       });
 
-      // Keep the transport's trust gate, so that replacing this actor costs no link. A stopping node has
-      // already closed the gate.
+      // The clean-up leaves the transport's trust gate in place, so that replacing this actor closes no link.
+      // A stopping node has already closed the gate.
       return () => {
         stopListening();
         stopOffering();

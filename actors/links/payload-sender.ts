@@ -30,8 +30,8 @@ export class PayloadSender {
   // g[impl gossip.one-queued]
   send(wanted: SendVersion): void {
     const held = this.#held;
-    // The peer never receives a held payload that is superseded, so the newer payload keeps the held one's
-    // patch base.
+    // If the new payload supersedes the held one, the peer never receives the held one. So the new payload is
+    // patched from the held one's base.
     if (held !== null && wanted.base === held.hash)
       this.#held = { ...held, seq: wanted.seq, hash: wanted.hash };
     else if (held !== null || this.#parts.link.waitingBytes > 0) this.#held = wanted;

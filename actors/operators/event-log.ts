@@ -125,7 +125,7 @@ export function createEventLog(parts: {
       return kept.newest;
     },
     flush,
-    /** Why events could not be read the last time; null while they can. */
+    /** Why the last read of the events failed, or null if it succeeded. */
     get unreadable() {
       return kept.unreadable;
     },

@@ -65,8 +65,8 @@ export class EventReader {
   }
 
   /**
-   * A new event. A reader that is up to date receives it directly; a slower one reads it from the store
-   * later.
+   * Called for each new event. A reader that is up to date receives it directly, and a slower one reads it
+   * from the store later.
    */
   appended(event: StoredEvent, before: string): void {
     if (this.#takes() && !this.#advancing && this.#cursor === before && this.#gapTo === null) {
@@ -79,7 +79,10 @@ export class EventReader {
     this.advance();
   }
 
-  /** The reader accepts events again. Its next events may have been deleted from the log meanwhile. */
+  /**
+   * Called when the subscriber accepts events again. If its next events were deleted from the log meanwhile,
+   * it is told of the gap.
+   */
   pull(): void {
     const { oldest, newest } = this.#source;
     this.#full = false;

@@ -74,7 +74,8 @@ export function createPayloadCache(
     { hash, canonical }: Pick<PayloadDigest, 'hash' | 'canonical'>,
   ): CachedPayload {
     const known = entries.get(hash);
-    // The leader signs a payload once, so another signature for the same payload is forged.
+    // The cached entry is reused only if its signature is the same. The leader signs a payload once, so one
+    // of two different signatures is forged.
     const lacksKey = known?.signed.leader_key === null && signed.leader_key !== null;
     if (known?.signed.signature === signed.signature && !lacksKey) return keep(known);
     // g[impl store.unknown-key]
@@ -177,7 +178,8 @@ export class CachedPayload {
   /** The payload as canonical JSON, without the domain prefix that is added for signing. */
   readonly canonical: Uint8Array;
   /**
-   * This payload as a patch of the previous one; null without a patch that is shorter than the whole line.
+   * This payload as a patch of the previous one. Null if there is no patch, or if it is not shorter than the
+   * whole line.
    */
   patch: PatchLine | null = null;
   readonly #work: PayloadWork;

@@ -46,7 +46,7 @@ export function* keysForDraft(needs: KeyNeeds, base: Payload, planned: PlannedDr
     if (isLarge(base)) yield;
     yield* prepareOn(needs, base, planned);
   }
-  // Serve the links before the draft and the commit, which block the event loop longest.
+  // Yield so that the links are served before the draft and the commit, which block the event loop longest.
   if (isLarge(base)) yield;
 }
 
@@ -117,8 +117,8 @@ function* prepareOn(
   };
   const sealer = leaderSealer(ports, current, keyAsPlanned, proved);
   let hasSteps = false;
-  // A draft first gives the grove key in force to the members that lack it, and only then replaces an exposed
-  // one.
+  // The keys are planned in the draft's order: it first gives the current grove key to the members that lack
+  // it, and only then replaces that key if it is exposed.
   for (const isRenewed of new Set([false, leavesOut]))
     for (const step of planKeys(current, change, sealer, keysPerTurn, isRenewed)) {
       yield;

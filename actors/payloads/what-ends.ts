@@ -27,8 +27,8 @@ export function replacedBy(
 }
 
 /**
- * Whether a former member is added again. Such a patch may come from that member, which would not report the
- * replaced payload.
+ * Whether a payload adds a former member again. A patch that does so may come from that very member, which
+ * would not report the payload that it replaces.
  */
 export function listsFormerMember(store: GroveStore, added: readonly Member[]): boolean {
   if (added.length === 0) return false;

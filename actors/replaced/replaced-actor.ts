@@ -32,7 +32,10 @@ type ReplacedNeeds = Needs<'cache' | 'links' | 'work' | 'log', 'store' | 'clock'
 const firstWaitMs = 2_000;
 /** Time-out for the sender of the newer payload to confirm that it held the replaced payload. */
 const askWaitMs = 5_000;
-/** A node passes a claim on at most once in this time, which ends a flood. */
+/**
+ * The length of a round. A node passes a claim on at most once in each round, so that flooding comes to an
+ * end.
+ */
 const roundMs = 10_000;
 /** A node repeats its own claim after a pause that doubles from `retryMsMin` up to `retryMsMax`. */
 const retryMsMin = 15_000;
@@ -179,8 +182,8 @@ class ClaimRelay {
   }
 
   /**
-   * Resends claims on a new link: it may be the route to the leader, and a restored leader has forgotten its
-   * verdicts.
+   * Sends the open claims over a new link, because it may be the route to the leader. The leader itself also
+   * gets the unsettled claims that have a verdict, because a restored leader has forgotten its verdicts.
    */
   #welcome(membership: Membership, fingerprint: string): void {
     if (membership.role === 'leader') return;
@@ -201,8 +204,8 @@ class ClaimRelay {
     }
     const claim = this.#claims.get(keyOf(message));
     if (message.step === 'asked') {
-      // By answering `held`, this node takes over reporting the payload, which it has replaced too or will
-      // replace.
+      // By answering `held`, this node takes on the duty to report the payload, which it has also replaced or
+      // soon will.
       const hasHeld = this.#needs.ports.store.payloadAt(message.seq)?.version.hash === message.hash;
       const isLeftOut = this.#claims.has(keyOf({ ...message, left_out: true }));
       if (hasHeld && !isLeftOut) this.#send(membership, [peer], wordOf(message, 'held'));

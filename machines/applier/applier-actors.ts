@@ -19,7 +19,10 @@ export interface QueuedCandidate {
    * ahead.
    */
   readonly acceptedBy?: string;
-  /** The payload could not be stored at first, and operators already received the event about its arrival. */
+  /**
+   * Set if operators have already been told of the payload's arrival, because it could not be stored at
+   * first.
+   */
   readonly receiptTold?: boolean;
 }
 
@@ -55,7 +58,9 @@ export interface CandidateVerified {
    * it. Defaults to `now`.
    */
   readonly steadyNow?: number;
-  /** The highest seq this node held in that grove before it left; 0 when it never did. */
+  /**
+   * The highest `seq` that this node held in the payload's grove before it left, or 0 if it never held one.
+   */
   readonly floorSeq: number;
   /** The chain of leaders' terms that `floorSeq` belongs to. */
   readonly floorTermChain?: string;

@@ -139,7 +139,7 @@ export const jumpGivenUp: Refusal = {
   message: 'the node left its grove before the version was applied',
 };
 
-/** Why a payload accepted by the operator was still not applied; null when it was. */
+/** Why a payload that the operator accepted was nevertheless not applied. Null if it was applied. */
 export function jumpRefusal(
   outcome: CandidateOutcome | null,
   verdict: VerifiedVerdict | null,

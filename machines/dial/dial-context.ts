@@ -80,7 +80,10 @@ export interface DialContext {
   /** True while more peers are waiting to be dialled than the limit of parallel dials allows. */
   readonly more: boolean;
   readonly unverifiedLeft: number;
-  /** The remaining allowance of failed dials, counted per address; negative when overdrawn. */
+  /**
+   * How many more dials of single addresses may fail before the node saves traffic. It is negative when this
+   * allowance is overdrawn.
+   */
   readonly failedDialsLeft: number;
   /** Rounds since `failedDialsLeft` last grew. */
   readonly roundsSinceAllowance: number;
@@ -103,7 +106,7 @@ export interface DialContext {
    * trade is repeated in the next round.
    */
   readonly roundsToTrade: number;
-  /** Null when no address change waits to be sent to linked peers. */
+  /** The address changes that wait to be sent to linked peers, or null if there are none. */
   readonly unsent: UnsentAddresses | null;
   /**
    * The fingerprint of the leader that this node is replacing, while its takeover waits for members. Null at

@@ -14,7 +14,7 @@ export const dialDelays = {
   raceStagger: 250,
   /** An attempt without a link after this time has failed. */
   attemptTimeout: 15_000,
-  /** A peer that completed the handshake has this long to accept the link by its first message. */
+  /** After the handshake, a peer has this long to accept the link by sending its first message. */
   acceptanceTimeout: 10_000,
   /** Longest back-off after one failure; doubles with each further failure. */
   restBase: 1_000,
@@ -34,7 +34,7 @@ export const dialDelays = {
    * current payload.
    */
   sweepInterval: 30_000,
-  /** Changes of the address book are saved together, this long after the first. */
+  /** Changes of the address book are saved together, this long after the first change. */
   saveBookDelay: 60_000,
   /** Address changes within this time are sent to linked peers together. */
   advertiseDelay: 2_000,

@@ -50,11 +50,11 @@ export type LinkDown = {
   readonly fingerprint: string;
   readonly error: boolean;
   readonly reason: string;
-  /** False when the peer never accepted the link; may be omitted otherwise. */
+  /** False if the peer never accepted the link. */
   readonly greeted?: boolean;
-  /** The peer closed the link with the code `revoked`; may be omitted otherwise. */
+  /** True if the peer closed the link with the code `revoked`. */
   readonly saysRevoked?: boolean;
-  /** This node dialled the link, and closed it to renew it; may be omitted otherwise. */
+  /** True if this node had dialled the link, and closed it in order to renew it. */
   readonly isRenewed?: boolean;
   /** RFC 3339 UTC. */
   readonly at?: string;
@@ -67,7 +67,7 @@ export type HintsHeard = {
 };
 /** New addresses from an operator or an invite. They may belong to nodes that only a newer version lists. */
 export type AddressesGiven = { readonly type: 'addresses.told'; readonly rows: readonly SavedRow[] };
-/** The addresses this node can be dialled at changed. */
+/** The addresses at which this node can be dialled have changed. */
 export type AddressesChanged = {
   readonly type: 'addresses.changed';
   readonly ownAddresses: readonly string[];

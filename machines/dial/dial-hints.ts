@@ -129,7 +129,7 @@ function isNews(
   const hasMoved = row.addresses.some(
     ({ address }) => !before?.addresses.some((known) => known.address === address),
   );
-  // A link's source address is passed on only after the member has named that address as its own.
+  // The address that a link came from is passed on only after the member has named it as its own.
   if (members.length <= peersEntriesMax) return hasMoved || sourcesOf(row) < sourcesOf(before);
   return mayAnswer(row) && (hasMoved || (misses && !mayAnswer(before)));
 }

@@ -318,7 +318,10 @@ export function linkDown(context: DialContext, event: LinkDown): DialStep {
 }
 
 // g[impl dial.worked]
-/** A node that lost its last link ends the back-off of its other hub, which may have come back meanwhile. */
+/**
+ * When a node has lost its last link, ends the back-off of the other hubs that it reached recently, because
+ * they may be up again.
+ */
 function wakeHubs(context: DialContext, lost: string): DialStep {
   const rested = (isAlone(context) ? lastReached(context.book) : []).filter((fingerprint) => {
     const row = context.book[fingerprint];
@@ -553,8 +556,9 @@ function failed(
   const book = changeRow(context.book, fingerprint, { failures, lastError, trading: false });
   const failedDialsLeft = Math.max(context.failedDialsLeft - Math.max(1, addresses), -failedDialsDebtMax);
   const known = { ...context, book };
-  // A hub refuses its members while it is revoked or waits for its backup. Only a revoked node is refused for
-  // good.
+  // A node that is out of touch with its leader retries its hub quickly even after a refusal, because a hub
+  // refuses members only temporarily while it is revoked or waits for its backup. The refusal is final only
+  // if it says that this node is revoked.
   const needsHub = missesLeader(known) && hasAnswered(row) && !saysRevoked;
   const restMaxMs = addresses > 0 || needsHub ? restMaxOf(known, fingerprint) : dialDelays.restMax;
   const resting = rest(known, fingerprint, failures, restMaxMs);

@@ -85,7 +85,10 @@ export function noteStrangers(context: DialContext, member: string, wrong: reado
   return added.length === 0 ? nothing : changing({ waysIn: withWaysIn(context.waysIn, added) });
 }
 
-/** A member is linked again, so its addresses are left to ordinary dials until another key answers there. */
+/**
+ * When a member is linked again, stops using its addresses as ways in. They are left to ordinary dials until
+ * another key answers at them.
+ */
 export function noteReturn(
   context: DialContext,
   { fingerprint }: { readonly fingerprint: string },
@@ -101,8 +104,8 @@ export function noteReturn(
 
 // g[impl dial.members]
 /**
- * Keeps the addresses of members that were removed. `context` has the new members; an empty list means that
- * the node has left or is stopping.
+ * Keeps the addresses of removed members as ways in. `context` must already have the new list of members. If
+ * that list is empty, the node has left or is stopping, and all ways in are dropped.
  */
 export function keepRemoved(context: DialContext, removed: Book): DialStep {
   if (context.members.length === 0) {

@@ -14,7 +14,7 @@ import type { LinkEffect, LinkFacts, LinkRecord, LinkStep } from './links-contex
 
 // g[impl gossip.duplicate-links]
 export function settleDuplicates(context: LinkFacts, { fingerprint, at }: PeerGreeted): LinkStep {
-  // A retiring link does not compete: the peer may have closed it already.
+  // A retiring link is never chosen as the one to keep, because the peer may have closed it already.
   const isOfPeer = (link: LinkRecord) => link.fingerprint === fingerprint && !link.retiring;
   const links = Object.values(context.links).filter(isOfPeer);
   if (links.length < 2) return nothing;

@@ -14,8 +14,8 @@ export type Subscriber = (typeof subscribers)[number];
 export type NodeChanged = {
   readonly type: 'node.changed';
   /**
-   * Includes the stored `revocationReporters` when the node returns to a grove, because the links actor
-   * cleared them on leaving.
+   * The node's new state. When the node returns to a grove, this includes the stored `revocationReporters`,
+   * because the links actor cleared them when the node left.
    */
   readonly node: NodeFacts & Partial<Pick<LinkMemory, 'revocationReporters'>>;
   readonly membersRemoved?: readonly string[] | undefined;

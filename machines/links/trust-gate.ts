@@ -36,8 +36,8 @@ export function followMembers(
 }
 
 /**
- * A joining node accepts the invite's leader if the invite says that the leader dials. A healed one accepts
- * the members that it knew.
+ * Sets the trust gate during a join. It admits the invite's leader if the invite says that the leader dials.
+ * On a healed node, it admits the members that the node knew.
  */
 export function trustInviter({ join }: LinkFacts): LinkStep {
   const members = callersOf(join);
@@ -67,7 +67,10 @@ export function trustNobody({ membership }: LinkFacts): LinkStep {
 }
 
 // g[impl membership.return]
-/** A revoked node accepts links of the leader only, which dials it when it is invited again. */
+/**
+ * Sets the trust gate of a revoked node. It admits only the leader, which dials the node after inviting it
+ * again.
+ */
 export function trustLeader({ membership }: LinkFacts): LinkStep {
   if (membership === null) return nothing;
   return setGate({ members: [membership.leaderFingerprint], seq: membership.version.seq, farewell: notNow });

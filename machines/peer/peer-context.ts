@@ -13,7 +13,7 @@ export interface PeerInput {
   readonly ownFingerprint: string;
   /** The process's boot number, decimal digits. */
   readonly boot: string;
-  /** Null while joining a grove whose id is not known yet. */
+  /** The grove's id. It is null while the node joins a grove whose id it does not know yet. */
   readonly groveId: string | null;
   readonly leaderFingerprint: string;
   /** This node is joining, and waits on this link for the payload that makes it a member. */

@@ -77,7 +77,10 @@ export function takeCurrentVersion(
 }
 
 // g[impl leader.send-first]
-/** The tree gets the stored payload first, so that members need not wait for the supervisor's step. */
+/**
+ * Announces a published payload. The tree gets it before the supervisor, so that members need not wait for
+ * the supervisor's step.
+ */
 export function reportPublished(context: PublisherContext, stored: PublishStored): PublisherStep {
   const { membership, patch, membersRemoved } = stored;
   const offer = { version: membership.version, lineBytes: membership.lineBytes, patch };

@@ -32,7 +32,7 @@ interface FailedJoin {
   readonly leaderDials?: boolean;
 }
 
-/** Errors of addresses where no node answered or could answer. */
+/** The kinds of failure that mean that no node answered at an address. */
 const silentKinds: readonly string[] = [
   'unreachable',
   'timeout',

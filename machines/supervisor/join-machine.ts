@@ -35,7 +35,7 @@ export interface JoinInput {
 }
 
 export interface JoinContext extends JoinInput {
-  /** At most one failure for each address. */
+  /** The failures so far, at most one for each address. */
   readonly failures: readonly JoinFailure[];
   /** The number of retries at members that did not know the invite yet. */
   readonly retries: number;

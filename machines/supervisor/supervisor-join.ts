@@ -68,8 +68,8 @@ export function settleJoined(context: SupervisorContext, { membership }: Payload
 }
 
 /**
- * Every address has failed, or the join timed out. If the store cannot be written, reports that as the
- * likelier cause.
+ * Refuses a join after every address has failed or the time has run out. If the store cannot be written, the
+ * refusal names that as the more likely cause.
  */
 export function failJoin(context: SupervisorContext, refusal: Refusal): SupervisorStep {
   const { degraded } = context;

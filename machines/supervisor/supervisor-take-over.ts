@@ -84,7 +84,7 @@ export function refuseAsRemoved({ publishing }: SupervisorContext): SupervisorSt
   return { changes: { publishing: [] }, effects };
 }
 
-/** Another member has just said that this node was removed. */
+/** Whether the event adds a member to those that say that this node was removed. */
 export function hearsOfRemoval({ revocationReporters }: SupervisorContext, event: SupervisorEvent): boolean {
   const reporters = event.type === 'links.changed' ? event.changes.revocationReporters : undefined;
   return reporters?.some((reporter) => !revocationReporters.includes(reporter)) ?? false;

@@ -1,6 +1,8 @@
 /** Records which operator's key created each token and authorised each other key. */
 
-/** The key with this fingerprint and label made a token, or authorised another key. */
+/**
+ * Records that the operator's key with this fingerprint and label created a token, or authorised another key.
+ */
 export interface Making {
   /** The id of the token, or the fingerprint of the other key. */
   readonly made: string;

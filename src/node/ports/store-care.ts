@@ -24,11 +24,14 @@ export interface StoreCondition {
    * Why the store works on a copy in memory, which ends with the process; null while it writes to its disk.
    */
   readonly unwritable: string | null;
-  /** Why the store works on a copy in memory: file permissions, or read errors. */
+  /**
+   * The cause if the store works on a copy in memory because it cannot access its files: denied permission,
+   * or read errors.
+   */
   readonly access?: 'denied' | 'unreadable';
   /** The error of the last write of the recovery file; absent after a successful write. */
   readonly unrecorded?: string;
-  /** The damage that was found and is not healed, as on a leader. */
+  /** Damage that was found but has not been healed, as happens on a leader. Null if there is none. */
   readonly damage: string | null;
   /**
    * Set if `damage` is known only from one failed call, which a temporary read error could also cause. The
@@ -68,7 +71,8 @@ export interface StoreCare {
    */
   saveRecoveryFile(): Promise<void> | null;
   /**
-   * Opens the database as at a start, which heals it. Whatever was read from the store before is outdated.
+   * Reopens the database in the same way as at a start, which heals any damage. Everything that was read from
+   * the store before is outdated afterwards.
    */
   reopen(): void;
 }

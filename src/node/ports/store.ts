@@ -57,7 +57,10 @@ export interface StoredMembership {
   readonly current: VersionId;
   readonly signed: KeptPayload;
   readonly joinedAt: string;
-  /** Set once this node applied, or saw proof of, a payload that removes it. */
+  /**
+   * The number of the payload that removed this node. It is set once the node has applied that payload or
+   * seen proof of it.
+   */
   readonly revokedAtSeq: number | null;
 }
 
@@ -105,7 +108,7 @@ export interface PayloadCommit extends FollowedRows {
   readonly groupExposures?: readonly Exposure[];
   /** The secrets that leaders and standbys could read through a role that this payload ends. */
   readonly roleExposures?: readonly Exposure[];
-  /** The labels that this payload takes from members. */
+  /** The labels that members lose with this payload, because it removes or renames them. */
   readonly formerLabels?: readonly string[];
   /** The notes that change with this payload. */
   readonly notes?: NoteChanges;
@@ -185,7 +188,7 @@ export interface PeerRow extends SavedRow {
 /** The newest report of a member, this node's own included. */
 export interface ReportRow {
   readonly fingerprint: string;
-  /** Verified before it was kept. */
+  /** The report, which was verified before it was stored. */
   readonly report: Report;
   /** When the report arrived, by this node's clock, in RFC 3339 UTC. */
   readonly heardAt: string;
@@ -249,7 +252,7 @@ export interface DamagedRows {
   readonly rows: number;
 }
 
-/** What was damaged in the stored grove when the database was opened, and is repaired. */
+/** Describes the damage that was found in the stored grove, and repaired, when the database was opened. */
 export interface GroveRepair {
   readonly parts: readonly ('payload' | 'history' | 'params')[];
   /** The payload in force after the repair. */

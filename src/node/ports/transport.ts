@@ -9,7 +9,8 @@
 import type { PeerTarget } from '../protocol/dialling/plan-round.ts';
 
 /**
- * Why a link ended. Codes are the application close codes of the protocol; `transport` is anything below it.
+ * Why a link ended. The code is one of the protocol's close codes, unless the transport below the protocol
+ * ended the link.
  */
 export interface LinkClosed {
   /**
@@ -82,7 +83,10 @@ export interface Link {
   open(handler: LinkHandler): void;
   /** The number of queued bytes that cannot be sent until the peer has read earlier ones. */
   readonly waitingBytes: number;
-  /** Bytes received of a line that is not complete yet. Absent where lines arrive in one piece. */
+  /**
+   * The number of bytes received so far of an incomplete line. Absent if the transport delivers lines in one
+   * piece.
+   */
   readonly arrivingBytes?: number;
   /** The size limit of the arriving line. Above the default in a grove with a raised capacity. */
   readonly arrivingBytesMax?: number;

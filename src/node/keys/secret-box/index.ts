@@ -89,7 +89,7 @@ function unseal(cipher: DecipherGCM, data: Buffer, place: SecretPlace): Result<s
     const value = Buffer.concat([cipher.update(data.subarray(0, -tagBytes)), cipher.final()]);
     return { ok: true, value: value.toString('utf8') };
   } catch {
-    // The decryption error has no further detail.
+    // The error is dropped, because a failed decryption gives no further detail.
     return refuse('damaged', `the secret stored for ${place.param} of ${place.app} was altered: set it anew`);
   }
 }
