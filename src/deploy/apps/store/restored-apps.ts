@@ -9,7 +9,7 @@
 
 import type { RejoinRoute } from '../../../node/ports/store-care.ts';
 import { confirmedVersion, isLater } from '../../../node/protocol/index.ts';
-import { holdApps } from '../../../node/store/healing/heal.ts';
+import { holdApps } from '../../../node/store/healing/restore-state.ts';
 import type { NodeStore, RecoveryState } from '../../../node/store/index.ts';
 import type { DeployTables } from '../../ports.ts';
 import { restoredAtNote, restoredMark, restoreNote } from '../ports/app-notes.ts';

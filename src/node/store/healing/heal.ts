@@ -11,18 +11,17 @@
  * grove cannot send again.
  */
 
-import { hashOf } from '../../../support/files/index.ts';
-import { healingNote, recordSerialNote, rejoinRouteNote } from '../../ports/index.ts';
+import { healingNote, recordSerialNote } from '../../ports/index.ts';
 import type { StoredMembership } from '../../ports/store.ts';
-import type { Healing, RejoinRoute } from '../../ports/store-care.ts';
-import { confirmedVersion, isLater, isSameTermChain, versionFrom } from '../../protocol/index.ts';
+import type { Healing } from '../../ports/store-care.ts';
+import { confirmedVersion, isLater, isSameTermChain } from '../../protocol/index.ts';
 import { SqlConnection } from '../database.ts';
-import { floorAt } from '../floors.ts';
 import type { NodeStore } from '../node-store.ts';
 import { type OpenStoreOptions, openStore } from '../open-store.ts';
 import { unlessFailing } from '../store-error.ts';
 import { damagedCopies } from './damaged-files.ts';
-import type { HealableState, LeaderState, LocalState } from './recovery-state.ts';
+import type { HealableState } from './recovery-state.ts';
+import { awaitVersion, type Incident, incidentId, restoreKeys } from './restore-state.ts';
 import { type Salvage, salvage, withoutGrove } from './salvage.ts';
 
 interface HealOptions extends Incident, Pick<OpenStoreOptions, 'verify' | 'payloadCells' | 'extension'> {
@@ -30,13 +29,6 @@ interface HealOptions extends Incident, Pick<OpenStoreOptions, 'verify' | 'paylo
   readonly damaged: string | Uint8Array | null;
   readonly recoveryState: HealableState;
   readonly serial: number;
-}
-
-export interface Incident {
-  /** Now, RFC 3339 UTC. */
-  readonly at: string;
-  /** Differs between members, so that the same loss at the same moment gets another id on each. */
-  readonly salt: string;
 }
 
 // g[impl healing.one-way]
@@ -134,59 +126,4 @@ function isKept(
   return (
     !isLater(version, membership.current) || (!isRevoked && isSameTermChain(version, membership.current))
   );
-}
-
-// g[impl healing.lost-writes]
-/**
- * Puts what a recovery file knows into a database that lacks it: the version to wait for, the operator keys,
- * and the extension's part. A member does that to the rows that it has saved, and a leader to a sound
- * database that has lost its last writes. Can be repeated after a crash, because the database keeps its low
- * serial number until the next recovery file.
- */
-export function restoreLeader(store: NodeStore, recoveryState: LeaderState, at: string): void {
-  // With this floor the leader signs no number a second time.
-  awaitVersion(store, recoveryState.way, recoveryState.way.confirmed.seq);
-  restoreKeys(store, recoveryState);
-  store.extension?.restore(store, recoveryState, {
-    at,
-    isCurrent: false,
-    isWhole: () => true,
-    healing: null,
-  });
-}
-
-// g[impl healing.floor]
-/** `seqMax`: the floor in the term of the recorded version. */
-function awaitVersion(store: NodeStore, rejoinRoute: RejoinRoute, seqMax: number): void {
-  const { groveId, beginner, confirmed } = rejoinRoute;
-  store.recording.keepFloor(floorAt(groveId, beginner, versionFrom(confirmed.line, seqMax)));
-  holdApps(store, rejoinRoute);
-}
-
-/**
- * Keeps the apps waiting for the recorded version, and notes the addresses of the members that may have it.
- */
-export function holdApps(store: NodeStore, rejoinRoute: RejoinRoute): void {
-  store.keepNotes(rejoinRouteNote.of(rejoinRoute));
-  const book = new Map(store.peers().map((row) => [row.fingerprint, row]));
-  for (const { fingerprint, address } of rejoinRoute.targets) {
-    const row = book.get(fingerprint) ?? { fingerprint, label: null, addresses: [], ...neverMet };
-    if (row.addresses.some((known) => known.address === address)) continue;
-    book.set(fingerprint, { ...row, addresses: [...row.addresses, { address, source: 'verified' }] });
-  }
-  store.savePeers([...book.values()]);
-}
-
-const neverMet = { lastSeenAt: null, lastConnectedAt: null };
-
-function restoreKeys({ operatorKeys }: NodeStore, recoveryState: LocalState): void {
-  for (const { fingerprint } of operatorKeys.list()) operatorKeys.revoke(fingerprint);
-  for (const { addedAt, ...key } of recoveryState.operatorKeys)
-    operatorKeys.authorise(addedAt === null ? key : { ...key, addedAt });
-  operatorKeys.setUnconfirmed(recoveryState.unconfirmedKeys ?? []);
-}
-
-/** Twelve hex digits, for `dismiss`. */
-export function incidentId({ at, salt }: Incident): string {
-  return hashOf(JSON.stringify([at, salt])).slice(0, 12);
 }

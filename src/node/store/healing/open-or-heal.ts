@@ -31,10 +31,11 @@ import { recoveryStateOf } from './current-state.ts';
 import { deleteDamagedCopies, deleteUnusedDatabase, replaceDatabase } from './damaged-files.ts';
 import { type DiskReserve, withRewoundLog } from './disk-reserve.ts';
 import { accessError, readError } from './file-access.ts';
-import { hasOpenLoss, heal, incidentId, restoreLeader } from './heal.ts';
+import { hasOpenLoss, heal } from './heal.ts';
 import { isLogHeaderLost, logBytes, reuseLog } from './log-file.ts';
 import type { RecoveryFile } from './recovery-file.ts';
 import { type HealableState, hasExtensionState, hasLocalState, isHealable } from './recovery-state.ts';
+import { incidentId, restoreLeader } from './restore-state.ts';
 import { settleLog } from './stale-log.ts';
 
 export interface Opening

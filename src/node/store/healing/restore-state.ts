@@ -1,0 +1,73 @@
+/**
+ * Copies what a recovery file knows into a database that lacks it: the version to wait for, the operator
+ * keys, and the extension's part. A member does this to the rows that it salvaged from a damaged database. A
+ * leader does it to a sound database that has lost its last writes.
+ */
+
+import { hashOf } from '../../../support/files/index.ts';
+import { rejoinRouteNote } from '../../ports/index.ts';
+import type { RejoinRoute } from '../../ports/store-care.ts';
+import { versionFrom } from '../../protocol/index.ts';
+import { floorAt } from '../floors.ts';
+import type { NodeStore } from '../node-store.ts';
+import type { LeaderState, LocalState } from './recovery-state.ts';
+
+export interface Incident {
+  /** Now, RFC 3339 UTC. */
+  readonly at: string;
+  /** Differs between members, so that the same loss at the same moment gets another id on each. */
+  readonly salt: string;
+}
+
+// g[impl healing.lost-writes]
+/**
+ * Can be repeated after a crash, because the database keeps its low
+ * serial number until the next recovery file.
+ */
+export function restoreLeader(store: NodeStore, recoveryState: LeaderState, at: string): void {
+  // With this floor the leader signs no number a second time.
+  awaitVersion(store, recoveryState.way, recoveryState.way.confirmed.seq);
+  restoreKeys(store, recoveryState);
+  store.extension?.restore(store, recoveryState, {
+    at,
+    isCurrent: false,
+    isWhole: () => true,
+    healing: null,
+  });
+}
+
+// g[impl healing.floor]
+/** `seqMax`: the floor in the term of the recorded version. */
+export function awaitVersion(store: NodeStore, rejoinRoute: RejoinRoute, seqMax: number): void {
+  const { groveId, beginner, confirmed } = rejoinRoute;
+  store.recording.keepFloor(floorAt(groveId, beginner, versionFrom(confirmed.line, seqMax)));
+  holdApps(store, rejoinRoute);
+}
+
+/**
+ * Keeps the apps waiting for the recorded version, and notes the addresses of the members that may have it.
+ */
+export function holdApps(store: NodeStore, rejoinRoute: RejoinRoute): void {
+  store.keepNotes(rejoinRouteNote.of(rejoinRoute));
+  const book = new Map(store.peers().map((row) => [row.fingerprint, row]));
+  for (const { fingerprint, address } of rejoinRoute.targets) {
+    const row = book.get(fingerprint) ?? { fingerprint, label: null, addresses: [], ...neverMet };
+    if (row.addresses.some((known) => known.address === address)) continue;
+    book.set(fingerprint, { ...row, addresses: [...row.addresses, { address, source: 'verified' }] });
+  }
+  store.savePeers([...book.values()]);
+}
+
+const neverMet = { lastSeenAt: null, lastConnectedAt: null };
+
+export function restoreKeys({ operatorKeys }: NodeStore, recoveryState: LocalState): void {
+  for (const { fingerprint } of operatorKeys.list()) operatorKeys.revoke(fingerprint);
+  for (const { addedAt, ...key } of recoveryState.operatorKeys)
+    operatorKeys.authorise(addedAt === null ? key : { ...key, addedAt });
+  operatorKeys.setUnconfirmed(recoveryState.unconfirmedKeys ?? []);
+}
+
+/** Twelve hex digits, for `dismiss`. */
+export function incidentId({ at, salt }: Incident): string {
+  return hashOf(JSON.stringify([at, salt])).slice(0, 12);
+}
