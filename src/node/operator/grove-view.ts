@@ -1,23 +1,13 @@
 /** Reads the state of the grove from the snapshots of the running actors, and from the store. */
 
 import type { ActorRefFrom } from 'xstate';
-import {
-  bookOf,
-  failureOf,
-  type GroveSystem,
-  namedVersion,
-  noticesOf,
-  relayStateOf,
-  treeStateOf,
-  whenStoreFails,
-} from '../../../actors/index.ts';
+import { bookOf, namedVersion, noticesOf, relayStateOf, treeStateOf } from '../../../actors/index.ts';
 import { type peerMachine, peerName } from '../../../machines/index.ts';
-import type { ParkedPayload } from '../ports/index.ts';
-import { ByFingerprint, payloadView, problemOf, type RelayState, refusalOf } from '../protocol/index.ts';
+import { ByFingerprint, payloadView, type RelayState, refusalOf } from '../protocol/index.ts';
 import type { Payload, Refusal, Result } from '../protocol/types.ts';
 import type { NodeView } from './node-view.ts';
 import type { StoredPayload } from './results.ts';
-import type { GroveState, Problem } from './served-node.ts';
+import type { GroveState } from './served-node.ts';
 import type { NamedMember } from './settings/types.ts';
 import { namedMember } from './settings/views.ts';
 
@@ -112,28 +102,4 @@ export function namedMembers(node: View): Result<readonly NamedMember[], Refusal
 /** A member's label in the version in force, or else the beginning of its fingerprint. */
 export function memberName(node: View, fingerprint: string): string {
   return namedMember(currentPayload(node) ?? { members: [] }, fingerprint).label;
-}
-
-/**
- * The newest payload of the leader that is dated in the future of this node's clock, and waits for its time.
- * Null also for an unreadable store, which is a problem of its own.
- */
-export function futurePayload({ store }: Pick<NodeView, 'store'>): ParkedPayload | null {
-  const parked = whenStoreFails(
-    () => store.parked(),
-    () => [],
-  );
-  const waiting = parked.filter(({ reason }) => reason === 'created_in_future');
-  return waiting.toSorted((left, right) => right.seq - left.seq)[0] ?? null;
-}
-
-/**
- * The problem of a node that has given up, or null while it works. It reads no database, because the node may
- * have given up over that.
- */
-export function nodeFailed({ supervisor }: GroveSystem): Problem | null {
-  const snapshot = supervisor.getSnapshot();
-  const failure = failureOf(snapshot);
-  const beginsAgain = snapshot.status === 'active' && snapshot.context.input.beginsAgain === true;
-  return failure === null ? null : problemOf('node-failed', failure, beginsAgain);
 }

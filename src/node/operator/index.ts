@@ -29,17 +29,16 @@ export { EnrolmentService } from './enrolment/service.ts';
 export { findMember, findRevoked } from './find-member.ts';
 export { findNamed } from './find-named.ts';
 export { followEvents } from './follow-events.ts';
+export { futurePayload } from './future-payload.ts';
 export {
   connectedPeers,
   currentPayload,
-  futurePayload,
   knownAddresses,
   knownLinks,
   knownReports,
   ledVersion,
   memberName,
   namedMembers,
-  nodeFailed,
   spokenOver,
   stateOf,
   wantedVersion,
@@ -75,6 +74,7 @@ export { successionMethods } from './methods/succession.ts';
 export { tokenMethods } from './methods/tokens.ts';
 export { valuesMethods } from './methods/values.ts';
 export { isTrueSoon, leadingKeys, wasHeard } from './next-leaders.ts';
+export { nodeFailed } from './node-failed.ts';
 export { OperatorError, type OperatorFailure, operatorFailures, unlessAborted } from './operator-error.ts';
 export { ownParams, ownPayload } from './own-values.ts';
 export { packageRoot, packageVersion } from './package-root.ts';

@@ -1,0 +1,16 @@
+/** Describes the failure of a node's supervisor as a problem for operators. */
+
+import { failureOf, type GroveSystem } from '../../../actors/index.ts';
+import { problemOf } from '../protocol/index.ts';
+import type { Problem } from './served-node.ts';
+
+/**
+ * The problem of a node that has given up, or null while it works. It reads no database, because the node may
+ * have given up over that.
+ */
+export function nodeFailed({ supervisor }: GroveSystem): Problem | null {
+  const snapshot = supervisor.getSnapshot();
+  const failure = failureOf(snapshot);
+  const beginsAgain = snapshot.status === 'active' && snapshot.context.input.beginsAgain === true;
+  return failure === null ? null : problemOf('node-failed', failure, beginsAgain);
+}
