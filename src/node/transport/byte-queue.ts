@@ -14,7 +14,10 @@ export class ByteQueue {
     return this.#end - this.#start;
   }
 
-  /** The caller bounds `length`. A lone piece is kept without a copy, and never written to. */
+  /**
+   * Appends bytes. The queue has no limit of its own, so the caller must bound its `length`. A piece that
+   * arrives in an empty queue is kept without a copy, and is never written to.
+   */
   push(bytes: Uint8Array): void {
     if (this.length === 0) {
       this.#hold(bytes, bytes.length);

@@ -12,20 +12,20 @@ export interface WireTarget {
   readonly address: Address;
   /** The listen address the dial leaves from. */
   readonly source: ListenAddress;
-  /** Any key may answer, so this node does not send its listening port. */
+  /** True when any key may answer the dial. This node then does not reveal its listening port. */
   readonly isUnpinned?: boolean;
   /** The path may drop long packets. */
   readonly isNarrow?: boolean;
   /**
-   * The system cannot reach that address, by its error code; `detail` where the code says too little. Never
-   * called synchronously.
+   * Reports that the system cannot reach the address, with the system's error code. `detail` explains the
+   * failure where the code says too little. Never called synchronously.
    */
   unreachable(code: string, detail?: string): void;
 }
 
 export interface Carrier {
   readonly name: CarrierName;
-  /** Takes connections at that address; with port 0 at a free port. Throws `ListenError`. */
+  /** Starts to accept connections at the address. Port 0 means any free port. Throws `ListenError`. */
   listen(wanted: ListenAddress): Promise<ListenAddress>;
   /** Frees an address. Its connections go on if the carrier listens on the same port again. */
   release(listening: ListenAddress): Promise<void>;
@@ -33,7 +33,7 @@ export interface Carrier {
   protocolsChanged(): void;
   /** Begins a handshake with a peer. */
   connect(target: WireTarget): Wire;
-  /** Resolves when the last words of closed connections have left, or could not for a second. */
+  /** Resolves when the close messages of all closed connections have been sent, or after a second. */
   flushed(): Promise<void>;
   /** Frees every address. Called when no connection is left. */
   close(): Promise<void>;

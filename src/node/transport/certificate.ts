@@ -19,7 +19,7 @@ const utf8String = 0x0c;
 const generalizedTime = 0x18;
 const explicitVersion = 0xa0;
 
-/** 1.3.101.112, Ed25519, and 2.5.4.3, a common name. */
+/** The object identifiers of Ed25519 (1.3.101.112) and of a common name (2.5.4.3). */
 const ed25519Identifier = Uint8Array.of(0x2b, 0x65, 0x70);
 const commonNameIdentifier = Uint8Array.of(0x55, 0x04, 0x03);
 
@@ -53,7 +53,7 @@ export function selfSignedCertificate(privateKey: KeyObject, name: string): stri
 }
 
 // t[impl tls.no-resumption]
-/** Who the peer is, as TLS proved it. */
+/** Returns the peer's key as the TLS handshake proved it, or the reason why the key is refused. */
 export function keyOfHandshake(isResumed: boolean, certificate?: Uint8Array): Result<ProvenKey, string> {
   if (isResumed) return { ok: false, reason: 'TLS sessions are not resumed: make a full handshake' };
   if (certificate === undefined) return { ok: false, reason: 'no certificate was presented' };
@@ -78,7 +78,7 @@ const refusals = {
   small_order: 'the certificate carries an Ed25519 key of small order',
 } as const;
 
-/** One DER element. Contents stay below 64 KiB. */
+/** Encodes one DER element. The contents must be shorter than 64 KiB. */
 function element(tag: number, ...contents: readonly Uint8Array[]): Uint8Array {
   const content = Buffer.concat(contents);
   const { length } = content;

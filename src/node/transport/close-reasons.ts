@@ -3,7 +3,7 @@ import type { DialFailure, LinkClosed } from '../ports/transport.ts';
 import { closeCodeName, closeCodes, printable } from '../protocol/index.ts';
 
 export const reasonCharactersMax = 256;
-/** Bytes of a reason we send: it has to fit a small packet. */
+/** The longest close reason that we send, in bytes. It has to fit into a small packet. */
 const reasonBytesMax = 512;
 
 export const tlsAlertStart = 0x100;
@@ -15,8 +15,8 @@ const connectionRefused = 0x2;
 const protocolNotOffered = 'the peer does not offer this protocol';
 
 /**
- * The reason that goes with `ok` when a connection is given up for the other carrier. The dialler acts on
- * this very text.
+ * The reason that is sent with the close code `ok` when a connection is given up in favour of the other
+ * carrier. The dialler compares reasons with this exact text.
  */
 export const longPacketsReason = 'long-packets-dropped';
 
@@ -42,13 +42,13 @@ const transportErrors: { readonly [code: number]: string } = {
   12: 'closed during the handshake',
 };
 
-/** Text from the network, safe to print. */
+/** Decodes a close reason from the network into text that is safe to print. */
 export function printableReason(reason: Uint8Array): string {
   return printable(Buffer.from(reason).toString('utf8'), reasonCharactersMax);
 }
 
 // t[impl close.reason-text]
-/** The bytes of a reason as they go into a packet, cut at a character. */
+/** Encodes a close reason for a packet. A reason that is too long is cut between two characters. */
 export function encodeReason(reason: string): Uint8Array {
   const bytes = Buffer.from(printable(reason, reasonCharactersMax));
   if (bytes.length <= reasonBytesMax) return bytes;
@@ -87,7 +87,10 @@ export function dialFailureOf(end: LinkClosed): DialFailure {
   return { kind: end.code === connectionRefused ? 'refused' : 'closed', code: null, detail: end.reason };
 }
 
-/** For a failure that sums up several attempts: the protocol is not offered if any of them found that. */
+/**
+ * Combines `isNotOffered` of several failed attempts: it is set if any of them found that the peer does not
+ * offer the protocol.
+ */
 export function notOfferedIn(failures: readonly DialFailure[]): Pick<DialFailure, 'isNotOffered'> {
   return failures.some(({ isNotOffered }) => isNotOffered) ? { isNotOffered: true } : {};
 }

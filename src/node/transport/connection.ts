@@ -23,28 +23,37 @@ export interface ConnectionOptions {
   readonly limits: TransportLimits;
   readonly timers: TransportTimers;
   readonly queue: TurnQueue<CarriedConnection>;
-  /** Fires before any sent packet can be due for retransmission. */
+  /** A shared timer that fires before any sent packet can be due for retransmission. */
   readonly unacknowledged: SharedTimer;
   readonly handshakeTimeoutMs: number;
-  /** The handshake is done and the peer's key is proved. Answers by `admit` or `closeNow`. */
+  /**
+   * Called when the handshake is done and has proved the peer's key. The callback must answer by calling
+   * `admit` or `closeNow` on the connection.
+   */
   established(connection: CarriedConnection): void;
   /** The connection failed before the trust gate admitted it. */
   failed(end: LinkClosed): void;
   streamRefused(): void;
-  /** An admitted connection is over for the program. */
+  /** Called when an admitted connection has ended, just before the program learns of the end. */
   ended(connection: CarriedConnection): void;
   /** The connection is closed, and only its close message may still be repeated. */
   lingers(connection: CarriedConnection): void;
-  /** Nothing of it is left. */
+  /** Called when the connection has released all its resources. */
   gone(connection: CarriedConnection): void;
 }
 
 type Phase = 'handshaking' | 'open' | 'flushing' | 'closing' | 'lingering' | 'gone';
 
 const noAnswer = 'no packet came back: the node is off, or behind NAT or a firewall';
-/** So many that the acceptor's moment, rounded down, stays well behind the dialler's. */
+/**
+ * Keep-alives are rounded down to one of this many moments per interval. The grid is fine enough that the
+ * accepting side's keep-alive is still due well after the dialler's.
+ */
 const keepAliveMomentsPerInterval = 15;
-/** A timer that would fire this much too early is set anew: waking an idle node costs more. */
+/**
+ * A timer that would fire at least this much too early is set anew, because that costs less than waking an
+ * idle node.
+ */
 const earlyMsMax = 1_000;
 
 export class CarriedConnection implements Connection {
@@ -55,7 +64,7 @@ export class CarriedConnection implements Connection {
   publicKey = '';
   /** How the connection closes or closed: set by our close, or when the close is reported. Null before. */
   end: LinkClosed | null = null;
-  /** Monotonic milliseconds of the last sign of life. */
+  /** When the peer was last heard, in monotonic milliseconds. */
   heardAt: number;
   readonly #options: ConnectionOptions;
   readonly #keepAliveMs: number;
@@ -68,7 +77,7 @@ export class CarriedConnection implements Connection {
   #askedForLife = false;
   #wearBytes = 0;
   #worn: { readonly bytesMax: number; readonly handler: () => void } | null = null;
-  /** Set where no handler may be called: the next round ends it. */
+  /** True while a round of this connection is running. */
   #attending = false;
   #givenUp: LinkClosed | null = null;
   /** Why a round is queued. With `sending`, the round is skipped if the packets have left before it. */
@@ -154,7 +163,7 @@ export class CarriedConnection implements Connection {
     this.close(code, reason);
   }
 
-  /** Lets the peer in. Called from `established`. */
+  /** Opens the connection for the peer's streams. Called from the callback `established`. */
   admit(streamsMax: number): void {
     const { limits, direction } = this.#options;
     this.#phase = 'open';
@@ -174,7 +183,8 @@ export class CarriedConnection implements Connection {
   closeNow(code: number, reason: string): void {
     const wire = this.#wire;
     if (wire === null || this.#phase === 'closing' || this.#phase === 'lingering') return;
-    // A close replaces whatever waits, and a server cannot read ours before it has the end of our handshake.
+    // Send the waiting packets first, because a close drops them. A server also cannot read our close message
+    // before it has received the end of our handshake.
     if (this.#phase !== 'handshaking' || this.direction === 'outbound') this.#pump(wire);
     this.end ??= endByUs(code, reason);
     this.#phase = 'closing';
@@ -196,7 +206,7 @@ export class CarriedConnection implements Connection {
     if (!isEndReported) this.#tell(this.end ?? end);
   }
 
-  /** Calls `discard` in the next turn of the event loop. */
+  /** Lets the next round discard the connection. Use this where no handler may be called. */
   giveUp(end: LinkClosed): void {
     this.#givenUp ??= end;
     this.#wake();
@@ -211,7 +221,7 @@ export class CarriedConnection implements Connection {
 
   // t[impl flow.flush]
   #send(when: 'now' | 'this-turn'): void {
-    // A round ends with sending.
+    // The running round sends the packets when it ends.
     if (this.#attending) return;
     if (when === 'now' && this.#wire !== null && this.#phase === 'open') {
       this.#pump(this.#wire);
@@ -224,7 +234,10 @@ export class CarriedConnection implements Connection {
     this.#options.queue.thisTurn(this);
   }
 
-  /** One round: look at what changed, deliver, send, set the timer. */
+  /**
+   * Runs one round of the connection: checks what has changed, delivers received data, sends packets, and
+   * sets the timer.
+   */
   attend(): void {
     if (this.#due === 'nothing') return;
     this.#due = 'nothing';
@@ -294,7 +307,7 @@ export class CarriedConnection implements Connection {
     this.#pump(wire);
   }
 
-  /** True when the peer has received all data, or when the time for it has passed. */
+  /** True when the peer has received all data, or when the deadline for flushing has passed. */
   #isFlushed(wire: Wire): boolean {
     if (this.#now() >= this.#deadline) return true;
     return (this.#streams?.flushed ?? true) && wire.isDelivered();
@@ -394,8 +407,8 @@ export class CarriedConnection implements Connection {
   }
 
   /**
-   * When to ask for a sign of life: a little earlier than the interval says, at a moment many connections
-   * share, so that an idle node wakes up once for all of them.
+   * When the next keep-alive is due. The time is rounded down to a moment that many connections share, so
+   * that an idle node wakes up once for all of them.
    */
   #keepAliveDue(): number {
     const grid = this.#options.limits.keepAliveMs / keepAliveMomentsPerInterval;

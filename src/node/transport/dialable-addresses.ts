@@ -8,10 +8,13 @@ import {
   parseNamedAddress,
 } from '../protocol/index.ts';
 
-/** More addresses than this help nobody. */
+/** The largest number of its own addresses that a node lists. More would not help a peer. */
 const dialableAddressesMax = 16;
 
-/** Some 400 routes. A router may have a million, and then needs `--advertise`. */
+/**
+ * How much of a routing table is read: enough for some 400 routes. A router may have a million routes, and
+ * then needs `--advertise`.
+ */
 const routeTableBytesMax = 65_536;
 /** `IFA_F_TEMPORARY` of Linux. */
 const temporaryFlag = 0x01;
@@ -20,8 +23,8 @@ const guestInterface = /^(?:docker|br-[0-9a-f]{12}|podman|virbr|lx[cd]br|incusbr
 
 // t[impl listen.dialable]
 /**
- * Advertised names first, then advertised addresses, then the bound ones; a wildcard stands for the machine's
- * own addresses. No duplicates.
+ * Lists this node's addresses without duplicates: advertised names first, then advertised addresses, then the
+ * bound ones. A bound wildcard is replaced by the machine's own addresses.
  */
 export function dialableAddresses(
   listening: readonly string[],
@@ -56,11 +59,12 @@ function ownAddresses(family: 4 | 6, port: number): readonly string[] {
 }
 
 /**
- * IPv6 privacy addresses end within days, and the system lists them first, so a member that was off would
- * remember no other. The list is empty on a machine without a lasting IPv6 address.
+ * Lists the IPv6 privacy addresses, which are not given to peers. They expire within days, and the system
+ * lists them first, so a member that was off would remember only expired addresses. The list is empty on a
+ * machine without a lasting IPv6 address, which has nothing better to offer.
  */
 function temporaryAddresses(): readonly string[] {
-  // Address, interface, length of the prefix, the global scope, flags.
+  // The columns are the address, the interface, the prefix length, the scope (00 is global) and the flags.
   const rows = [...routeTable('if_inet6').matchAll(/^(\w{32}) \w+ \w+ 00 (\w+) /gm)];
   const temporary = rows.filter(([, , flags = '']) => Number.parseInt(flags, 16) & temporaryFlag);
   if (temporary.length === rows.length) return [];
@@ -85,17 +89,23 @@ function uplinksFirst() {
     .flatMap(([, entries]) => entries ?? []);
 }
 
-/** IPv4 before IPv6. Linux lists the routes to one destination by their metric. */
+/**
+ * Lists the interfaces that have a default route, IPv4 before IPv6. Within a family the preferred one comes
+ * first, because Linux sorts the routes to one destination by their metric.
+ */
 function defaultRouteInterfaces(): readonly string[] {
   return [
-    // Interface, destination, five other columns, mask.
+    // The columns are the interface, the destination, five others, and the mask.
     ...routeTable('route').matchAll(/^(\S+)\t0{8}(?:\t\S+){5}\t0{8}\t/gm),
-    // Destination, length of the prefix, other columns, interface.
+    // The columns are the destination, the prefix length, several others, and the interface.
     ...routeTable('ipv6_route').matchAll(/^0{32} 00 .* (\S+)$/gm),
   ].map(([, name = '']) => name);
 }
 
-/** Empty on another system than Linux, without IPv6, or in a sandbox. */
+/**
+ * Reads a table in `/proc/net`. The text is empty where the file is missing or unreadable: on other systems
+ * than Linux, without IPv6, or in a sandbox.
+ */
 function routeTable(name: string): string {
   try {
     return new TextDecoder().decode(readBytesUpTo(`/proc/net/${name}`, routeTableBytesMax));

@@ -41,13 +41,19 @@ export const shuttingDown: DialFailure = {
 const cancelled: LinkClosed = { by: 'us', code: closeCodes.ok, reason: 'cancelled' };
 /** When a dial over TCP starts, compared with the one over QUIC. */
 type TcpStart = 'later' | 'together' | 'first';
-/** Addresses at which TCP does not start later; the one used longest ago is forgotten. */
+/**
+ * For how many addresses the dialler remembers that TCP starts first or together with QUIC. Beyond that, the
+ * least recently used address is forgotten.
+ */
 const tcpAddressesMax = 1_024;
 
 export class Dialler {
   readonly narrowPaths: NarrowPaths;
   readonly #core: EndpointCore;
-  /** Which one begins. Filled by the endpoint before the first dial. */
+  /**
+   * The carriers, in the order in which a dial starts them. The endpoint fills the list before the first
+   * dial.
+   */
   readonly #carriers: readonly Carrier[];
   readonly #sources: readonly ListenAddress[];
   readonly #pending = new Set<Dial>();
@@ -66,12 +72,12 @@ export class Dialler {
     return this.#pending.size;
   }
 
-  /** From now on no dial connects over TCP by itself. */
+  /** Sends all later dials over TCP through the proxy. */
   useProxy(proxied: ProxyDial): void {
     this.#proxied = proxied;
   }
 
-  /** Returns how to cancel. */
+  /** Starts a dial, and returns a function that cancels it. */
   dial(target: DialTarget, callbacks: EndpointDialHandler): () => void {
     const routes = this.#routesTo(target);
     if ('kind' in routes) {
@@ -99,7 +105,8 @@ export class Dialler {
       },
       // t[impl carrier.long-datagrams]
       ended: ({ end, carrier }) => {
-        // The size of segments to a proxy says nothing about the path behind it.
+        // Behind a proxy no narrow path is noted, because the size of the segments to the proxy says nothing
+        // about the path beyond it.
         if (end !== null && this.#proxied === null) this.narrowPaths.ended(target.address, carrier, end);
         if (end?.reason === longPacketsReason) this.#remember(target.address, 'first');
       },
@@ -156,7 +163,7 @@ export class Dialler {
 interface DialEnd {
   connected(connection: CarriedConnection, carrier: Route): void;
   failed(failure: DialFailure): void;
-  /** The connection that the dial made is over. */
+  /** Called when the connection that the dial made has ended. */
   ended(connection: CarriedConnection): void;
 }
 

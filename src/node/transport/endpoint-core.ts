@@ -73,7 +73,7 @@ export class EndpointCore {
     this.#refused.set(reason, (this.#refused.get(reason) ?? 0) + 1);
   }
 
-  /** A connection whose handshake begins. */
+  /** Creates and tracks a connection whose handshake is about to begin. */
   connect(options: NewConnection & Partial<Pick<ConnectionOptions, 'ended'>>): CarriedConnection {
     connectionCount += 1;
     const connection = new CarriedConnection({
@@ -100,7 +100,7 @@ export class EndpointCore {
     return connection;
   }
 
-  /** Resolves when no connection is open, or after so many milliseconds. */
+  /** Resolves when no connection is open any more, or after `withinMs` at the latest. */
   async emptied(withinMs: number): Promise<void> {
     await new Promise<void>((resolve) => {
       const timer = this.timers.setTimeout(resolve, withinMs);

@@ -1,6 +1,7 @@
 /**
- * The node's one endpoint: the same addresses and ports on QUIC and on TCP, shared by every protocol and
- * every dial. The carriers bring connections, `Gate` lets them in, `Dialler` makes ours.
+ * The node's only endpoint. It has the same addresses and ports on QUIC and on TCP, and every protocol and
+ * every dial shares it. The carriers deliver inbound connections, `Gate` admits them, and `Dialler` makes the
+ * outbound ones.
  */
 import { errorCode } from '../../support/files/index.ts';
 import type { DialFailure } from '../ports/transport.ts';
@@ -34,9 +35,9 @@ export interface EndpointOptions {
    * `[::]` also accepts IPv4.
    */
   readonly listen: readonly string[];
-  /** False: QUIC is not used, neither to listen nor to dial. */
+  /** When false, QUIC is used neither to listen nor to dial. */
   readonly quic?: boolean;
-  /** The same for TCP. */
+  /** When false, TCP is used neither to listen nor to dial. */
   readonly tcp?: boolean;
   /** `http://HOST:PORT`: dials over TCP go through this HTTP proxy, which also looks up their names. */
   readonly proxy?: string | undefined;
@@ -52,7 +53,7 @@ export interface EndpointOptions {
 
 export const listenMax = 16;
 
-/** How often a free UDP port is looked for whose number is free on TCP as well. */
+/** How often the endpoint tries to find a free UDP port whose number is also free on TCP. */
 const freePortTriesMax = 16;
 
 /**
@@ -140,7 +141,10 @@ class SharedEndpoint implements Endpoint {
   }
 
   // t[impl listen.tcp]
-  /** Binds one address on every carrier, with the same port. TCP may be missing where QUIC is there. */
+  /**
+   * Binds one address on every carrier, with the same port. If QUIC can bind it and TCP cannot, the endpoint
+   * goes on without TCP at that address.
+   */
   async #listen(wanted: ListenAddress): Promise<ListenAddress> {
     const [first, second] = this.#carriers;
     if (first === undefined) return wanted;
@@ -165,7 +169,8 @@ class SharedEndpoint implements Endpoint {
   async moveTo(host: '0.0.0.0' | '[::]' | '127.0.0.1'): Promise<void> {
     const [old, ...others] = this.#listening;
     assert(old !== undefined && others.length === 0, 'an endpoint that moves has one address');
-    // The system binds no wildcard while another socket has its port.
+    // Release the old address first, because the system cannot bind a wildcard while another socket has its
+    // port.
     await Promise.all(this.#carriers.map((carrier) => carrier.release(old)));
     if (this.#closing !== null) return;
     this.missing = this.missing.filter(({ kind }) => kind !== 'port_taken');
@@ -183,7 +188,8 @@ class SharedEndpoint implements Endpoint {
 
   dial(target: DialTarget, handler: Parameters<Endpoint['dial']>[1]): () => void {
     const timeout = target.lookUpMs && { timeoutMs: target.lookUpMs };
-    // Behind a proxy, outside names often have no address here.
+    // Leave the look-up of names to the proxy, because a machine behind one often cannot resolve outside
+    // names.
     if (this.proxy !== undefined || this.#closing !== null)
       return this.#dialler.dial({ ...target, ...timeout }, handler);
     return dialNamed(target, handler, {
@@ -236,8 +242,8 @@ let loading: Promise<Result<QuicModule, string>> | null = null;
 // t[impl carrier.optional]
 /**
  * Loads the optional QUIC package, which has binaries for some systems only. It is loaded when an endpoint
- * starts, so that programs without one do not need it. Gives the carrier's code, or why this machine has no
- * QUIC. Tried once in the life of the process.
+ * starts, so that programs without an endpoint do not need it. Returns the carrier's module, or the reason
+ * why this machine has no QUIC. Each process tries only once.
  */
 function loadQuic(): Promise<Result<QuicModule, string>> {
   loading ??= load();
@@ -256,7 +262,8 @@ async function load(): Promise<Result<QuicModule, string>> {
 function whyNot(error: unknown): string {
   const code = errorCode(error);
   if (code === 'ERR_MODULE_NOT_FOUND') return 'the package @matrixai/quic is not installed';
-  // An older C library, for instance; the loader says which version is missing.
+  // The binary fails to load with an older C library, for example. The loader's message says which version is
+  // missing.
   if (code === 'ERR_DLOPEN_FAILED' && isError(error))
     return `the binary of @matrixai/quic does not run on this system: ${error.message.split('\n')[0]}`;
   // The package has a binary for every x64 system, but a bundler breaks the code that finds it.

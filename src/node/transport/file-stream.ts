@@ -1,9 +1,9 @@
 /**
- * The second stream of a link, which carries the frames of files. Each frame follows its length, four bytes
- * big-endian.
+ * The second stream of a link, which carries the frames of files. Each frame is preceded by its length, in
+ * four bytes big-endian.
  *
  * Only the dialler opens the stream, and begins it with the byte `opening`. The stream can overtake the
- * dialler's hello, so the acceptor knows it by that byte, and reads no further until the node asks for
+ * dialler's hello, so the acceptor recognises it by that byte, and reads no further until the node asks for
  * frames.
  */
 
@@ -12,16 +12,16 @@ import { fileFrameBytesMax } from '../protocol/index.ts';
 import { ByteQueue } from './byte-queue.ts';
 import type { Stream } from './types.ts';
 
-/** No line of text begins with it. */
+/** The first byte of the file stream. No line of UTF-8 text can begin with it. */
 const opening = 0xf5;
 const lengthBytes = 4;
-/** Only the bytes of a file make a frame longer. */
+/** Only frames that carry the content of a file are longer than this. */
 const shortFrameBytesMax = 128;
 
 interface FileStreamOwner {
   isClosing(): boolean;
   nowMs(): number;
-  /** Bytes in either direction, towards the renewal of the link. */
+  /** Counts bytes that were sent or received towards the limit at which the link is renewed. */
   count(bytes: number): void;
   refuse(detail: string): void;
   overflow(): void;
@@ -34,7 +34,7 @@ export class FileStream implements FileChannel {
   #stream: Stream | null = null;
   #handler: FileHandler | null = null;
   #isOpen = false;
-  /** Of the frame that is arriving; null before its length is there. */
+  /** The length of the frame that is arriving, or null until that length has been read. */
   #frameBytes: number | null = null;
   #longFrameAtMs = Number.NEGATIVE_INFINITY;
 
@@ -50,7 +50,7 @@ export class FileStream implements FileChannel {
     return this.#stream?.bufferedBytes ?? 0;
   }
 
-  /** Whether bytes of a file are arriving, or did so lately. */
+  /** Whether a frame is arriving, or content of a file has arrived within the last `spanMs`. */
   hasReceivedWithin(spanMs: number): boolean {
     return this.#frameBytes !== null || this.#owner.nowMs() - this.#longFrameAtMs < spanMs;
   }

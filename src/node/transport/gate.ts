@@ -20,7 +20,10 @@ export class Gate {
     this.#core = core;
   }
 
-  /** Begins the handshake of a stranger. `isProven`: it was seen to receive at that host. */
+  /**
+   * Begins an inbound handshake. `isProven` means that the client has shown that it can receive packets at
+   * `host`.
+   */
   begin(wire: Wire, host: string, isProven: boolean): void {
     const core = this.#core;
     const release = core.handshakes.start(host, isProven, () => {

@@ -1,5 +1,6 @@
 /**
- * One link: lines over the first stream of a connection, in order, bounded both ways, with an orderly end.
+ * One link, which carries lines in order over the first stream of a connection. It bounds its buffers in both
+ * directions, and closes gracefully.
  */
 import type { FileHandler, Link, LinkClosed, LinkHandler } from '../ports/transport.ts';
 import {
@@ -32,14 +33,17 @@ export interface LinkSettings {
 /** The accepting side waits this much longer, so that normally the dialler renews, which then dials. */
 const inboundRenewalFactor = 1.125;
 /**
- * Datagrams that bring no line end a link too. They count for more than their lines, so the bound is wider,
- * and has a minimum.
+ * A link is also renewed after too many received datagrams, even if they deliver no line. Datagrams count for
+ * more bytes than the lines in them, so their limit is this many times wider, and has a minimum.
  */
 const wearFactor = 2;
 const wearBytesMin = 65_536;
-/** Hellos are shorter. They do not count as progress, or a peer could stretch a time-out by announcing. */
+/**
+ * Only lines of at least this length count as progress. Hellos are shorter, so a peer cannot stretch a
+ * time-out by sending announcements.
+ */
 const countedLineBytesMin = 1_024;
-/** A line of this length fits one datagram. */
+/** The longest version that is sent a second time against loss. It fits into one datagram. */
 const repeatedLineBytesMax = 1_100;
 const stalledReason = 'transfer-stalled';
 const newline = Uint8Array.of(0x0a);
@@ -119,8 +123,8 @@ export class GroveLink implements Link {
   }
 
   /**
-   * The carrier cannot tell the stream of the bytes that it holds. So they count for no line while files
-   * arrive.
+   * The bytes that the carrier has received but not yet delivered. The carrier cannot tell which stream they
+   * belong to, so while files are arriving they do not count as part of a line.
    */
   get #heldBytes(): number {
     return this.#files?.hasReceivedWithin(this.#settings.stallMs) ? 0 : this.#connection.heldBytes;
@@ -139,12 +143,12 @@ export class GroveLink implements Link {
     if (this.#closing || this.#end !== null) return false;
     this.#longestLineBytes = Math.max(line.length, this.waitingBytes === 0 ? 0 : this.#longestLineBytes);
     const packed = this.#packer?.pack(line);
-    // Nothing follows a short version that would reveal its loss, and QUIC would resend it only after a
-    // time-out.
+    // Repeat the datagram of a short version. No later packet would reveal its loss, so QUIC would resend it
+    // only after a time-out.
     if ((packed ?? line).length <= repeatedLineBytesMax && peekType(line) === 'version')
       this.#connection.repeatNextDatagram();
     const bytesMax = bufferedBytesMaxFor(this.#longestLineBytes);
-    // A flush to disk may follow in the same turn of the event loop.
+    // Send the line at once, because a slow flush to disk may follow in the same turn of the event loop.
     const isWritten = packed
       ? this.#stream.writeNow(packed, bytesMax)
       : writeLine(this.#stream, line, bytesMax);
@@ -228,8 +232,8 @@ export class GroveLink implements Link {
 
   // t[impl link.stalled]
   /**
-   * The peer's keep-alives hold a connection open in which a line never ends. Over a new link the line is
-   * sent again.
+   * Closes the link if an unfinished line stops arriving. Otherwise the peer's keep-alives would hold the
+   * connection open for ever. The peer sends the line again over a new link.
    */
   #watchArrival(): void {
     this.#stallTimer = null;
@@ -305,7 +309,7 @@ export class GroveLink implements Link {
     this.#handler?.closed(end);
   }
 
-  /** What happened before anybody listened. */
+  /** Tells the handler about a malformed line or a close that happened before the link was opened. */
   #tellEarlier(): void {
     const malformed = this.#malformed;
     this.#malformed = null;
@@ -316,8 +320,8 @@ export class GroveLink implements Link {
 }
 
 /**
- * False when more than `bufferedBytesMax` would wait. A line above the default size is not copied, so that
- * all streams share it.
+ * Writes a line and its newline to the stream. Returns false when more than `bufferedBytesMax` would wait. A
+ * line above the default size is not copied, so that all streams share its bytes.
  */
 export function writeLine(stream: Stream, line: Uint8Array, bufferedBytesMax: number): boolean {
   const pieces = line.length > lineBytesMax ? [line, newline] : [Buffer.concat([line, newline])];

@@ -15,19 +15,24 @@ import type { Connection, Endpoint, Stream } from './types.ts';
 export const groveAlpn = 'bes.grove/1';
 
 export interface GroveLinksOptions {
-  /** Addresses others can dial that this machine cannot know of, best first. */
+  /**
+   * Addresses at which others can dial this node, but which it cannot find out by itself. The best comes
+   * first.
+   */
   readonly advertise?: readonly string[];
-  /** Inbound connections at once. */
+  /** The largest number of inbound connections that may be open at once. */
   readonly connectionsMax?: number;
-  /** In place of `connectionsMax`: asked for each inbound connection of a trusted peer. */
+  /**
+   * Replaces `connectionsMax` with a limit that is computed for each inbound connection of a trusted peer.
+   */
   readonly connectionsMaxFor?: (fingerprint: string) => number;
-  /** An inbound connection must open its stream this long after the handshake. */
+  /** An inbound connection must open its stream within this time after the handshake. */
   readonly firstStreamMs?: number;
   /** Time for the peer to close its side after our last line. */
   readonly closeGraceMs?: number;
   /**
-   * A link ends when an unfinished line gets no byte for this long. Default: the idle time-out, for which a
-   * line may be down.
+   * A link is closed when no byte of an unfinished line arrives for this long. The default is the idle
+   * time-out, which is how long the network may be down.
    */
   readonly stallMs?: number;
   readonly renewal?: LinkRenewal;
@@ -35,7 +40,7 @@ export interface GroveLinksOptions {
 }
 
 export interface GroveLinks extends LinkTransport {
-  /** Links that are open, on both sides. */
+  /** The number of open links, inbound and outbound. */
   linkCount(): number;
   /** Takes the protocol off the endpoint. Open links stay until they or the endpoint close. */
   unregister(): void;
@@ -44,11 +49,14 @@ export interface GroveLinks extends LinkTransport {
 const connectionsMaxDefault = 256;
 const firstStreamMsDefault = 5_000;
 const closeGraceMsDefault = 1_000;
-/** The streams for lines and for files, and room to notice a third. */
+/**
+ * A connection has one stream for lines and one for files. A third is allowed, so that the link can notice
+ * and refuse it.
+ */
 const streamsPerConnectionMax = 3;
 
 // t[impl link.renewal]
-/** A connection is replaced before a peer that completed a handshake can wear it out. */
+/** Links are renewed regularly, so that a peer cannot make one connection hold more and more memory. */
 const linkRenewalDefault: LinkRenewal = { ageMsMax: 24 * 60 * 60_000, bytesMax: 64 * 1_048_576 };
 
 export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions = {}): GroveLinks {
@@ -84,7 +92,10 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
   }
 
   // t[impl link.inbound]
-  /** An inbound link is there when its stream is: the client's first line opens it. */
+  /**
+   * Waits for the stream of an inbound connection, and then creates its link. The client's first line opens
+   * that stream.
+   */
   function awaitStream(connection: Connection, found: (link: GroveLink) => void): void {
     const timer = timers.setTimeout(() => {
       connection.close(closeCodes.protocolError, 'no stream was opened in time');
@@ -151,7 +162,7 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
     // t[impl link.trust]
     setTrust: (next) => {
       judge = next;
-      // Closes links at once that are closing and no longer trusted, with their original reason.
+      // A link that is already closing and has lost its trust closes at once, with its original reason.
       for (const link of links) if (judge(link.fingerprint) !== null) link.settle();
       registration.recheck();
     },

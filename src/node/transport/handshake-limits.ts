@@ -9,7 +9,7 @@ export type HandshakeAdmission = 'accept' | 'retry';
 
 /** One handshake in progress. */
 interface Handshake {
-  /** Gives the place back. Idempotent. */
+  /** Frees the handshake's place. Idempotent. */
   release(): void;
   readonly group: string;
   readonly proven: boolean;
@@ -19,7 +19,7 @@ interface Handshake {
 
 export class HandshakeLimits {
   readonly #limits: TransportLimits;
-  /** The oldest first. */
+  /** The handshakes in progress, oldest first. */
   readonly #handshakes = new Set<Handshake>();
   readonly #unproven = new Map<string, number>();
   readonly #proven = new Map<string, number>();
@@ -47,9 +47,9 @@ export class HandshakeLimits {
 
   // t[impl limits.handshakes]
   /**
-   * Reserves a place for a handshake. When none is free, the oldest handshake is dropped. Honest handshakes
-   * finish within two round trips, so a flood cannot block them, whichever protocol they request. Returns its
-   * `release`.
+   * Reserves a place for a handshake, and returns the function that frees it. When no place is free, the
+   * oldest handshake is dropped. Honest handshakes finish within two round trips, so a flood cannot block
+   * them, whichever protocol they request.
    */
   start(host: string, proven: boolean, evict: () => void): () => void {
     const group = addressGroup(host);
@@ -81,7 +81,10 @@ export class HandshakeLimits {
   }
 }
 
-/** One customer usually holds a whole /64 of IPv6, and counts as one address. */
+/**
+ * Returns the key under which a host's handshakes are counted. A whole /64 of IPv6 counts as one address,
+ * because one customer usually holds all of it.
+ */
 export function addressGroup(host: string): string {
   if (!host.includes(':')) return host;
   const [head = '', tail = ''] = host.split('::');
@@ -95,7 +98,9 @@ function countOf(counts: ReadonlyMap<string, number>, key: string): number {
   return counts.get(key) ?? 0;
 }
 
-/** Keys at zero go, so that the maps hold no more than the handshakes in progress. */
+/**
+ * Changes a count. A key is deleted at zero, so that the maps grow no larger than the handshakes in progress.
+ */
 function add(counts: Map<string, number>, key: string, difference: number): void {
   const count = countOf(counts, key) + difference;
   if (count === 0) counts.delete(key);

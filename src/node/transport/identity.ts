@@ -14,7 +14,7 @@ export interface Identity {
   /** The raw public key, 64 lowercase hex digits. */
   readonly publicKey: string;
   readonly privateKey: KeyObject;
-  /** PEM, for TLS. */
+  /** The self-signed certificate for TLS, as PEM. */
   readonly certificate: string;
 }
 
@@ -26,7 +26,7 @@ export class IdentityError extends Error {
   override readonly name = 'IdentityError';
 }
 
-/** The file holds no key at all, as after damage by the disk. */
+/** The key file holds no key at all, for example because the disk has damaged it. */
 export class DamagedKeyError extends IdentityError {}
 
 /** An Ed25519 key in PKCS#8 has 48 bytes. A much larger file is not a key. */
@@ -46,7 +46,7 @@ export function loadIdentity(dataDirectory: string): Identity {
   const identity = identityOf(existing ?? createKeyFile(path));
   const fingerprintPath = join(dataDirectory, fingerprintFileName);
   const line = Buffer.from(`${identity.fingerprint}\n`);
-  // A restart writes nothing, and so works on a full disk.
+  // Write the fingerprint file only if it differs, so that a restart also works on a full disk.
   const isWritten = orElse(() => readFileSync(fingerprintPath).equals(line), false);
   if (!isWritten) writeFingerprintFile(fingerprintPath, line);
   return identity;
@@ -61,7 +61,7 @@ export function loadIdentityFile(path: string): Identity {
   return identityOf(readKeyFile(path) ?? createKeyFile(path));
 }
 
-/** From the PKCS#8 DER that the private key of an identity was exported as. */
+/** Rebuilds an identity from its private key, given as PKCS#8 DER. */
 export function identityOfKey(key: Buffer): Identity {
   return identityOf(createPrivateKey({ key, format: 'der', type: 'pkcs8' }));
 }
@@ -83,7 +83,7 @@ function identityOf(privateKey: KeyObject): Identity {
   };
 }
 
-/** Null when there is no file. */
+/** Reads and checks the private key in a file. Returns null when there is no such file. */
 function readKeyFile(path: string): KeyObject | null {
   const stats = readOrRefuse(path, () => statSync(path));
   if (stats === null) return null;
@@ -119,9 +119,9 @@ function readKeyFile(path: string): KeyObject | null {
 
 // t[impl identity.pkcs8-version-2]
 /**
- * Version 2 of PKCS#8 (RFC 5958) has the public key behind the private one, which not every OpenSSL reads.
- * Rust's `ring` writes the public key in an explicit tag, `ed25519-dalek` in an implicit one. An Ed25519 key
- * comes back in version 1; anything else as it is.
+ * Converts an Ed25519 key from version 2 of PKCS#8 (RFC 5958) to version 1, and returns anything else
+ * unchanged. Version 2 has the public key after the private one, which not every OpenSSL can read. Rust's
+ * `ring` writes the public key with an explicit tag, and `ed25519-dalek` with an implicit one.
  */
 function plainPkcs8(bytes: Buffer): Buffer {
   const parts = version2.exec(bytes.toString('hex'));
@@ -136,7 +136,10 @@ function plainPkcs8(bytes: Buffer): Buffer {
 }
 
 const version1Prefix = '302e020100300506032b657004220420';
-/** Attributes, `a0…`, may stand between the two keys. */
+/**
+ * Matches an Ed25519 key in version 2 of PKCS#8, as hex. Attributes (`a0…`) may come between the private and
+ * the public key.
+ */
 const version2 =
   /^30[0-9a-f]{2}020101300506032b657004220420([0-9a-f]{64})(?:a0[0-9a-f]*)?(?:812100|a123032100)([0-9a-f]{64})$/;
 
@@ -161,7 +164,7 @@ function writeFingerprintFile(path: string, line: Uint8Array): void {
   }
 }
 
-/** Null when there is no file. */
+/** Runs `read`, and returns null when the file does not exist. Any other error becomes an `IdentityError`. */
 function readOrRefuse<Read>(path: string, read: () => Read): Read | null {
   try {
     return read();

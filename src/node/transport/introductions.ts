@@ -20,7 +20,10 @@ import type { Connection, Endpoint } from './types.ts';
 
 export const introductionAlpn = 'bes.introduce/1';
 
-/** Each connection holds one version in its send buffer. Members that find no room ask again. */
+/**
+ * The number of connections is small, because each holds a whole version in its send buffer. A member that is
+ * refused asks again later.
+ */
 const connectionsMax = 32;
 /** The interval over which an arriving introduction must keep the minimum transfer rate. */
 const lookMs = 15_000;
@@ -43,7 +46,8 @@ export function serveIntroductions(
     alpn: introductionAlpn,
     trust,
     connectionsMax,
-    // A site that asks at a hub's name and at its address gets one copy.
+    // Allow one connection per key, so that a site that asks a hub both by name and by address gets only one
+    // copy.
     connectionsPerFingerprintMax: 1,
     streamsPerConnectionMax: 1,
     accept: (connection) => {

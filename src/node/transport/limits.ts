@@ -8,7 +8,7 @@ export const transportLimits = {
   keepAliveMs: 15_000,
   /** An accepted handshake that is not finished by then is forgotten. */
   handshakeTimeoutMs: 5_000,
-  /** A dial that is not finished by then has failed, when its target names no time of its own. */
+  /** A dial fails after this long, unless its target has a time-out of its own. */
   dialTimeoutMs: 10_000,
   /** A QUIC dial that takes longer than this is joined by a TCP dial. */
   secondCarrierMs: 300,
@@ -21,27 +21,34 @@ export const transportLimits = {
    * Largest number of accepted handshakes in progress, over all protocols. Beyond it the oldest is dropped.
    */
   handshakesMax: 512,
-  /** Largest number from one address that has not answered a retry. The next handshake has to answer one. */
+  /**
+   * Largest number of handshakes from one address that has not answered a retry. Any further handshake has to
+   * answer one first.
+   */
   handshakesPerUnprovenAddressMax: 8,
   /**
-   * Largest number from one proven address, which a whole site may share. Beyond it the oldest is dropped.
+   * Largest number of handshakes from one proven address, which a whole site may share. Beyond it the oldest
+   * is dropped.
    */
   handshakesPerProvenAddressMax: 128,
   /** From this many handshakes in progress on, every unproven address has to answer a retry first. */
   retryThreshold: 32,
-  /** How long the answer to a retry is good. */
+  /** How long the token of a retry is valid. */
   retryTokenMs: 10_000,
 
-  /** Inbound connections of one fingerprint, when the protocol names no number of its own. */
+  /** Largest number of inbound connections from one fingerprint, unless the protocol sets its own limit. */
   connectionsPerFingerprintMax: 2,
   /**
-   * At that limit, a new connection replaces one that was silent for this long, which is longer than a live
-   * one is.
+   * When a fingerprint is at its limit of connections, a new one replaces one that has been silent for this
+   * long. A live connection is never silent for so long.
    */
   silentMs: 20_000,
-  /** Dials in progress at once. */
+  /** Largest number of dials in progress at once. */
   dialsMax: 256,
-  /** Closed connections kept to repeat their last words; the oldest goes first. */
+  /**
+   * Largest number of closed connections that are kept to repeat their close message. Beyond it the oldest is
+   * dropped.
+   */
   lingeringMax: 256,
   /** Log lines about refused connections in a minute. Further refusals are only counted. */
   refusalLinesPerMinuteMax: 30,
@@ -50,19 +57,19 @@ export const transportLimits = {
   serverStreamsMax: 16,
   /** Unidirectional streams a client may have open. */
   clientUnidirectionalStreamsMax: 4,
-  /** Bytes one stream holds because the connection does not take them yet. */
+  /** Largest number of bytes that one stream buffers while the connection cannot take them. */
   streamBufferedBytesMax: 1_114_112,
   /** Initial receive window of a connection: unread bytes that the peer may send. */
   connectionWindowBytes: 4 * 1_048_576,
-  /** The same for one stream. */
+  /** Initial receive window of one stream. */
   streamWindowBytes: 1_048_576,
   /** Largest size of the two windows, which grow for a fast reader. */
   connectionWindowBytesMax: 8 * 1_048_576,
   streamWindowBytesMax: 4 * 1_048_576,
 
-  // What QUIC needs anyway: a path that carries no datagrams of 1,200 bytes lets no handshake through, and
-  // one that swallows longer ones would link up and then never deliver a payload.
-  /** Payload of the UDP datagrams we send. */
+  // Datagrams have the smallest size that QUIC allows. A path that drops them lets no handshake through. With
+  // longer ones, a path could pass the handshake and then never deliver a payload.
+  /** Largest number of bytes in the UDP datagrams that we send. */
   datagramBytesMax: 1_200,
   /** Datagrams a connection sends before others get their turn. */
   datagramsPerTurnMax: 32,
@@ -72,7 +79,10 @@ export const transportLimits = {
 
 export type TransportLimits = Readonly<typeof transportLimits>;
 
-/** An inbound connection lets the dialler ask for the sign of life, and asks itself only a quarter later. */
+/**
+ * The accepting side waits a quarter longer before it sends a keep-alive, so that normally only the dialler
+ * sends them.
+ */
 export const inboundKeepAliveFactor = 1.25;
 
 /** Fills in the defaults and refuses numbers that contradict each other. */

@@ -22,14 +22,14 @@ export class ListenError extends Error {
 }
 
 // t[impl listen.addresses]
-/** What was asked for; port 0 stands for a free one. Throws `ListenError`. */
+/** Parses an address to listen on, in which port 0 means any free port. Throws `ListenError`. */
 export function parseListenAddress(text: string): ListenAddress {
   const address = parseAddress(text, 0);
   if (address !== null) return listenAddress(address, address.port);
   throw new ListenError(`cannot listen on ${text}: write it as 192.0.2.7:7891 or [2001:db8::7]:7891`);
 }
 
-/** The same address with the port the system gave. */
+/** Builds a listen address from the wanted address and the port that the system has assigned. */
 export function listenAddress(wanted: Address, port: number): ListenAddress {
   const address: Address = { ...wanted, port };
   const dualStack = address.family === 6 && address.ip === '::';
@@ -54,14 +54,19 @@ function bindHint(error: Error): string {
 }
 
 // t[impl listen.mapped]
-/** What a socket reports as a peer's host, as the IP literal people know: mapped IPv4 as IPv4, no zone. */
+/**
+ * Converts the peer's host that a socket reports to the usual IP literal. A mapped IPv4 address becomes plain
+ * IPv4, and an IPv6 zone is removed.
+ */
 export function hostOfSocketHost(socketHost: string): string {
   if (socketHost.startsWith(mappedPrefix)) return socketHost.slice(mappedPrefix.length);
   const zone = socketHost.indexOf('%');
   return zone === -1 ? socketHost : socketHost.slice(0, zone);
 }
 
-/** How a peer's host has to be written for a socket. */
+/**
+ * Writes a peer's host as the socket needs it: a dual-stack socket takes IPv4 addresses only in mapped form.
+ */
 export function socketHostOf(host: string, { dualStack }: ListenAddress): string {
   return dualStack && !host.includes(':') ? mappedPrefix + host : host;
 }
@@ -85,7 +90,10 @@ export function chooseSource<Source extends ListenAddress>(
   return { source };
 }
 
-/** A wildcard reaches everything; otherwise loopback reaches loopback, and other addresses reach others. */
+/**
+ * Ranks a listen address as the source of a dial, higher for better. A wildcard reaches every target. A
+ * loopback address reaches only loopback, and any other address is best for targets other than loopback.
+ */
 function rank({ address }: ListenAddress, target: Address): number {
   if (address.kind === 'unspecified') return address.family === target.family ? 3 : 2;
   return (address.kind === 'loopback') === (target.kind === 'loopback') ? 4 : 1;

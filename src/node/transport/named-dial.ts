@@ -20,7 +20,7 @@ interface NamedDialParts {
   /** Dials one IP address. */
   readonly dial: Endpoint['dial'];
   readonly timers: TransportTimers;
-  /** Default: the system's. Rejects with an error that has a `code`. */
+  /** Resolves a name, by default with the system's resolver. Rejects with an error that has a `code`. */
   readonly lookUp?: (name: string, signal: AbortSignal) => Promise<readonly string[]>;
   /**
    * Look-ups in progress, each with the function that fails its dial. The endpoint calls them when it stops.
@@ -30,7 +30,10 @@ interface NamedDialParts {
 
 /** Largest number of addresses dialled for one name. */
 const addressesMax = 8;
-/** Between two addresses of one name, unless the earlier one fails sooner. */
+/**
+ * The delay between the dials to two addresses of one name. The next dial starts sooner if the earlier one
+ * fails.
+ */
 const staggerMs = 250;
 
 /**
@@ -145,7 +148,9 @@ function dialableOf(found: readonly string[], port: number): string[] {
   return [...new Set(addresses)].slice(0, addressesMax);
 }
 
-/** Prefers the error of a node that answered over a time-out. */
+/**
+ * Combines the failures of a name's addresses. The error of a node that answered is preferred to a time-out.
+ */
 function mostInformative(failures: readonly DialFailure[]): DialFailure {
   const silent = ['unreachable', 'timeout'];
   const answered = failures.find(({ kind }) => !silent.includes(kind)) ?? failures[0];

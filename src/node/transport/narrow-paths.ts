@@ -1,17 +1,18 @@
 /**
- * The addresses whose path may drop long packets, and to which TCP is therefore dialled with short segments.
+ * Remembers the addresses whose path may drop long packets. TCP dials to them use short segments.
  *
- * TCP on such a path falls silent at the first long line, because keep-alives wait behind it. Nothing tells
- * that from an outage, so every connection or dial that ends without a word is taken for a sign. A wrong
- * guess costs some headers, for a day at most.
+ * On such a path a TCP connection falls silent at the first long line, because keep-alives wait behind it.
+ * That looks exactly like an outage, so every connection or dial that ends in silence counts as a sign of a
+ * narrow path. A wrong guess costs only some extra headers, for a day at most.
  */
 import type { DialFailure, LinkClosed } from '../ports/transport.ts';
 import { longPacketsReason } from './close-reasons.ts';
 import type { CarrierName, NarrowPath } from './types.ts';
 
 /**
- * `silent`: a connection ended without a word. `relinked`: the next dial succeeded. `unanswered`: a dial ran
- * out of time.
+ * Why a path is thought to be narrow. `dropped-over-quic`: QUIC noticed that long datagrams were lost.
+ * `silent`: a connection ended without a close message. `relinked`: the dial after such an end succeeded.
+ * `unanswered`: a dial timed out.
  */
 type Sign = 'dropped-over-quic' | 'silent' | 'relinked' | 'unanswered';
 
@@ -21,7 +22,7 @@ const keptMs = 24 * 60 * 60_000;
 // t[impl carrier.short-segments]
 export class NarrowPaths {
   readonly #monotonicMs: () => number;
-  /** Oldest first. */
+  /** The latest sign for each address, oldest first. */
   readonly #signs = new Map<string, { readonly sign: Sign; readonly atMs: number }>();
 
   constructor(monotonicMs: () => number) {
@@ -46,14 +47,17 @@ export class NarrowPaths {
     else if (carrier === 'tcp' && by === 'transport') this.#note(address, 'silent');
   }
 
-  /** An error at once shows that the peer or the network was gone, which explains the silence. */
+  /**
+   * Notes a failed dial. A failure other than a time-out shows that the peer or the network was gone, which
+   * explains an earlier silence without a narrow path.
+   */
   failed(address: string, { kind }: DialFailure): void {
     if (kind === 'timeout') this.#note(address, 'unanswered');
     else if (this.#signOf(address) === 'silent') this.#signs.delete(address);
   }
 
   connected(address: string, carrier: CarrierName): void {
-    // A handshake over QUIC consists of long datagrams.
+    // A QUIC handshake consists of long datagrams, so its success shows that the path is not narrow.
     if (carrier === 'quic') this.#signs.delete(address);
     else if (this.#signOf(address) === 'silent') this.#note(address, 'relinked');
   }

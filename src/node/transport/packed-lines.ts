@@ -28,17 +28,24 @@ const ratioMax = 16;
 const windowBits = 13;
 /** Small tables make a coder cheap to set up. */
 const shortCoder = { windowBits, memLevel: 5, chunkSize: 1_024 };
-/** A long line is base64 of sealed bytes, in which a search for repeats finds nothing. */
+/**
+ * The deflate options for long lines, with Huffman coding only. A long line is base64 of sealed bytes, in
+ * which a search for repeats would find nothing.
+ */
 const longCoder = { windowBits, strategy: constants.Z_HUFFMAN_ONLY };
-/** So many links get a version deflated against their own history. */
+/**
+ * A version is deflated separately for this many links, each with its own history. Further links share one
+ * body.
+ */
 const ownBodiesMax = 16;
 const sentVersions = new WeakMap<Uint8Array, { links: number; body?: Uint8Array }>();
 
 assert(packedBytesMax < 2 ** 24 - headMark, 'the length of a body fits beside the mark');
 
 /**
- * The size of packed text can betray a secret to someone who chooses other text beside it. These types have
- * secrets only sealed. A long version stays plain, because all links share its bytes.
+ * Whether a line is sent deflated. The size of deflated text can reveal a secret to someone who chooses other
+ * text beside it, so only message types whose secrets are sealed are packed. A long version stays plain,
+ * because all links share its bytes.
  */
 function isPacked(type: string | null, line: Uint8Array): boolean {
   if (type === 'run') return line.length < packedBytesMax;
@@ -50,8 +57,8 @@ export class LinePacker {
   readonly #history = new History();
 
   /**
-   * Null: send the line unpacked. A packed line must be sent before any other, because it is already part of
-   * the history.
+   * Returns the packed line, or null if the line is to be sent plain. A packed line must be sent before any
+   * other, because it is already part of the history.
    */
   pack(line: Uint8Array): Uint8Array | null {
     const type = peekType(line);
@@ -60,7 +67,7 @@ export class LinePacker {
     const body = type === 'version' ? this.#deflateVersion(line, text) : this.#deflate(text);
     if (body.length >= text.length) return null;
     this.#history.add(text);
-    // Zeros fill up a body that is too short for its line.
+    // Pad the body with zeros where it would exceed the compression ratio that the receiver allows.
     const bodyBytes = Math.max(body.length, Math.ceil(text.length / ratioMax));
     const packed = Buffer.concat([new Uint8Array(headBytes), body], headBytes + bodyBytes);
     packed.writeUIntBE(headMark + bodyBytes, 0, headBytes);
@@ -73,8 +80,8 @@ export class LinePacker {
   }
 
   /**
-   * A hub sends one version over all its links in one turn. Most of them share a body that refers to no
-   * history, and so fits each.
+   * Deflates a version. A hub sends one version over all its links in one turn, so most links share one body.
+   * That body refers to no history, and is therefore valid on every link.
    */
   #deflateVersion(line: Uint8Array, text: Uint8Array): Uint8Array {
     const sent = sentVersions.getOrInsertComputed(line, () => ({ links: 0 }));
@@ -99,9 +106,9 @@ interface UnpackedLines {
 export class LineUnpacker {
   readonly #splitter: LineSplitter;
   readonly #history = new History();
-  /** The start of a packed line's head, or of its body. */
+  /** The bytes that have arrived so far of a packed line's head or body. */
   readonly #arrived = new ByteQueue();
-  /** Null until the head is whole. */
+  /** The length of the packed body that is arriving, or null until its head is complete. */
   #bodyBytes: number | null = null;
   #refusal: string | null = null;
 
@@ -118,7 +125,10 @@ export class LineUnpacker {
     return Math.max(this.#splitter.pendingBytesMax, headBytes + (this.#bodyBytes ?? 0));
   }
 
-  /** After a refusal all further bytes are ignored. */
+  /**
+   * Takes received bytes, and returns the lines that they complete. After a refusal all further bytes are
+   * ignored.
+   */
   push(chunk: Uint8Array): UnpackedLines {
     const lines: Uint8Array[] = [];
     let rest = chunk;
@@ -140,7 +150,9 @@ export class LineUnpacker {
     return this.pendingBytes === 0 ? (bytes[0] ?? 0) < headMark >> 16 : this.#splitter.pendingBytes > 0;
   }
 
-  /** Returns the text of the line that this piece completes. */
+  /**
+   * Takes a piece of a packed line. Returns the line's text if the piece completes it, and null otherwise.
+   */
   #unpack(piece: Uint8Array): Uint8Array | null {
     this.#arrived.push(piece);
     if (this.#arrived.length < (this.#bodyBytes ?? headBytes)) return null;
@@ -159,7 +171,7 @@ export class LineUnpacker {
   }
 }
 
-/** Null unless the body holds exactly one line within the bounds. */
+/** Inflates a packed body. Returns null unless it holds exactly one line within the size limits. */
 function inflated(body: Uint8Array, dictionary: Uint8Array): Uint8Array | null {
   const maxOutputLength = Math.min(packedBytesMax, ratioMax * body.length);
   const chunkSize = Math.max(shortCoder.chunkSize, 2 * body.length);
@@ -170,7 +182,10 @@ function inflated(body: Uint8Array, dictionary: Uint8Array): Uint8Array | null {
   return text !== null && text.length > 0 && text.indexOf(newline) === text.length - 1 ? text : null;
 }
 
-/** It has a buffer of its own, because a slice of Node's pool would keep the whole pool alive. */
+/**
+ * The most recent bytes of the short packed lines in one direction of a link. The history has a buffer of its
+ * own, because a slice of Node's pool would keep the whole pool alive.
+ */
 class History {
   readonly #buffer = new Uint8Array(historyBytesMax);
   #length = 0;

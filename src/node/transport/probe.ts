@@ -10,7 +10,10 @@ import { createEphemeralIdentity } from './identity.ts';
 import { commandTimeouts } from './named-dial.ts';
 
 // t[impl dial.probe]
-/** Resolves with the node's fingerprint or the reason why it is unknown. Never rejects. */
+/**
+ * Resolves with the node's fingerprint, or the reason why it is unknown. Rejects only if no local socket can
+ * be opened.
+ */
 export async function learnFingerprint(
   address: string,
   alpn: string,

@@ -17,7 +17,7 @@ export interface ConnectionRefusal {
 interface RegistryOptions {
   readonly limits: TransportLimits;
   monotonicMs(): number;
-  /** The list of protocols, or what they allow, is another one. */
+  /** Called when a protocol has been registered or unregistered. */
   changed(): void;
 }
 
@@ -42,7 +42,10 @@ export class ProtocolRegistry {
     return [...this.#entries.keys()];
   }
 
-  /** The most any protocol allows: QUIC fixes the number before the protocol is known. */
+  /**
+   * The highest stream limit of any protocol. QUIC has to fix the limit before it knows which protocol a
+   * client wants.
+   */
   get streamsMax(): number {
     return Math.max(0, ...[...this.#entries.values()].map((entry) => entry.protocol.streamsPerConnectionMax));
   }
@@ -66,7 +69,10 @@ export class ProtocolRegistry {
   }
 
   // t[impl trust.per-protocol]
-  /** Judges an inbound connection whose key is proved: the protocol that takes it, or how to close it. */
+  /**
+   * Judges an inbound connection whose key has been proved. Returns the protocol that takes it, or the
+   * refusal to close it with.
+   */
   judge(
     alpn: string,
     fingerprint: string,
@@ -101,7 +107,7 @@ export class ProtocolRegistry {
         const reason = `already ${same.length} connections from this key`;
         return { code: closeCodes.busy, reason, counter: 'fingerprint_max' };
       }
-      // Probably what a restarted peer left behind.
+      // The silent connection was probably left behind by a peer that has restarted.
       quietest.closeNow(closeCodes.duplicate, 'replaced by a newer connection');
       return null;
     }

@@ -1,12 +1,15 @@
-/** The streams of one connection: ids for ours, admission of the peer's, and a round of attention for all. */
+/**
+ * The streams of one connection. The table gives ids to our streams, admits those of the peer, and reads and
+ * flushes all of them in each round.
+ */
 import { closeCodes } from '../protocol/index.ts';
 import { CarriedStream, type StreamOwner } from './stream.ts';
 import type { Stream } from './types.ts';
 import { type StreamWire, serverBit, unidirectionalBit } from './wire.ts';
 
-/** Bytes read from a wire at once; one buffer serves all streams. */
+/** The buffer into which all streams read from their wire. Its size limits one read. */
 const scratch = new Uint8Array(65_536);
-/** Ids of broken streams that a wire may still mention. */
+/** How many ids of broken streams are remembered, because the wire may still report events for them. */
 const brokenIdsMax = 256;
 
 interface StreamTableOptions extends Omit<StreamOwner, 'reading' | 'forget'> {
@@ -67,15 +70,19 @@ export class StreamTable {
     queueMicrotask(() => this.#deliver());
   }
 
-  /** One round: deliver what arrived, hand over what waits. */
+  /**
+   * Runs one round for all streams: delivers the data that has arrived, and hands waiting data to the wire.
+   */
   attend(wire: StreamWire): void {
-    // Most packets carry only acknowledgements: asking is cheaper than an empty list.
+    // Most packets carry only acknowledgements, and asking whether anything is readable is cheaper than
+    // fetching an empty list of streams.
     if (wire.isReadable()) this.#read(wire);
     for (const stream of this.#streams.values()) stream.flush(wire);
   }
 
   #read(wire: StreamWire): void {
-    // Most connections have one stream, and QUIC's list of readable streams takes longer than reading one.
+    // Read a lone stream directly. Most connections have only one, and fetching QUIC's list of readable
+    // streams takes longer than the read.
     const [only] = this.#streams.size === 1 ? this.#streams.values() : [];
     if (only !== undefined && wire.isStreamReadable(only.id)) {
       only.read(wire, scratch);

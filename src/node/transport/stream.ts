@@ -8,7 +8,7 @@ import { StreamBroken, type StreamWire, unidirectionalBit } from './wire.ts';
 
 /** What a stream needs of its connection. */
 export interface StreamOwner {
-  /** Null once the connection is over. */
+  /** Returns the connection's wire, or null once the connection has ended. */
   wire(): StreamWire | null;
   /** False when data of the peer is to be ignored. */
   reading(): boolean;
@@ -18,13 +18,16 @@ export interface StreamOwner {
    * The connection sends its packets before the call returns, or at the end of this turn of the event loop.
    */
   sendPackets(when: 'now' | 'this-turn'): void;
-  /** Reading and writing have both ended. `broken`: the wire may still report events for it. */
+  /**
+   * Removes a stream whose reading and writing have both ended. `broken` means that the wire may still report
+   * events for it.
+   */
   forget(stream: CarriedStream, broken: boolean): void;
   readonly bufferedBytesMax: number;
 }
 
 const nothing = new Uint8Array(0);
-/** Queued pieces taken off the front before the array is cut. */
+/** Sent pieces are removed from the front of the queue's array in batches of at most this many. */
 const takenPiecesMax = 256;
 
 export class CarriedStream implements Stream {
@@ -155,7 +158,10 @@ export class CarriedStream implements Stream {
     this.#deliverEnd();
   }
 
-  /** Called by the connection: hands over what waits, and notices a peer that does not want it any more. */
+  /**
+   * Called by the connection in each round. Hands queued bytes to the wire, and notices when the peer has
+   * stopped reading the stream.
+   */
   flush(wire: StreamWire): void {
     if (this.#broken !== null) {
       this.abort(this.#broken);
@@ -176,7 +182,7 @@ export class CarriedStream implements Stream {
     }
   }
 
-  /** The stream broke off, or its connection is over. */
+  /** Ends a stream that broke off or whose connection has ended, and tells its handler. */
   abort(reason: string): void {
     if (this.#over) return;
     this.#broken = reason;
@@ -233,7 +239,10 @@ export class CarriedStream implements Stream {
     }
   }
 
-  /** The wire reports a stopped or closed stream only on request. */
+  /**
+   * Checks whether the peer still reads the stream. The wire reports a stopped or closed stream only on
+   * request.
+   */
   #probe(wire: StreamWire): void {
     try {
       wire.checkWritable(this.id);
@@ -243,8 +252,8 @@ export class CarriedStream implements Stream {
   }
 
   /**
-   * Delivered to the handler from the connection's next round, never from inside a call of the handler's
-   * owner.
+   * Notes that the stream is broken. The handler learns of it in the connection's next round, so that it is
+   * never called from inside one of its own calls to the stream.
    */
   #break(error: unknown): void {
     if (!(error instanceof StreamBroken)) throw error;

@@ -10,12 +10,12 @@ export interface TransportTimers {
 export const systemTimers: TransportTimers = {
   setTimeout: (callback, delayMs) => setTimeout(callback, delayMs),
   clearTimeout: (handle) => clearTimeout(handle as NodeJS.Timeout),
-  // The global `performance` takes milliseconds to load.
+  // Use `process.uptime`, because the global `performance` takes milliseconds to load.
   monotonicMs: () => process.uptime() * 1_000,
 };
 
 export interface CountedTimers extends TransportTimers {
-  /** Timers set and neither fired nor cleared. */
+  /** The number of timers that have been set, and have neither fired nor been cleared. */
   active(): number;
 }
 

@@ -27,19 +27,19 @@ export class TurnQueue<Item extends Attended> {
   }
 
   // t[impl flow.same-turn]
-  /** Before the event loop goes on. */
+  /** Runs the item's round in a microtask, before the event loop goes on. */
   thisTurn(item: Item): void {
     if (this.#soon.size === 0) queueMicrotask(() => this.#run(this.#soon));
     this.#soon.add(item);
   }
 
-  /** When the datagrams that are waiting in the socket have been read. */
+  /** Runs the item's round after the datagrams that are waiting in the socket have been read. */
   afterReads(item: Item): void {
     if (this.#afterReads.size === 0) setImmediate(() => this.#run(this.#afterReads));
     this.#afterReads.add(item);
   }
 
-  /** An item that is queued meanwhile waits for the next run. */
+  /** Runs the rounds of the queued items. An item that is queued meanwhile waits for the next run. */
   #run(queued: Set<Item>): void {
     const items = [...queued];
     queued.clear();

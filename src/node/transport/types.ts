@@ -7,23 +7,29 @@ import type { DialFailure, LinkClosed, TrustVerdict } from '../ports/transport.t
 /** QUIC over UDP, or TLS 1.3 over TCP. */
 export type CarrierName = 'quic' | 'tcp';
 
-/** What a protocol brings: its name, its own trust set, and what to do with a connection that passed it. */
+/**
+ * What a protocol registers with the endpoint: its name, its own trust set, and the handler of trusted
+ * connections.
+ */
 export interface ProtocolRegistration {
   readonly alpn: string;
-  /** Asked after every handshake, before any application byte is read, and again at every `recheck`. */
+  /**
+   * Decides whether a peer is trusted. Called after every handshake, before any application byte is read, and
+   * again at every `recheck`.
+   */
   trust(fingerprint: string, address?: string): TrustVerdict;
-  /** A peer's connection that passed the trust gate. */
+  /** Takes an inbound connection that has passed the trust gate. */
   accept(connection: Connection): void;
   /**
-   * Inbound connections of this protocol at once; the next is closed with `busy`. A budget of its own, so one
-   * protocol cannot starve another.
+   * The largest number of inbound connections of this protocol. A further one is closed with `busy`. Each
+   * protocol has its own limit, so that one cannot starve another.
    */
   readonly connectionsMax: number;
-  /** In place of `connectionsMax`, where the bound changes or depends on the peer. */
+  /** Replaces `connectionsMax` where the limit changes over time or depends on the peer. */
   readonly connectionsMaxFor?: ((fingerprint: string) => number) | undefined;
   /**
-   * Inbound connections of one fingerprint at once; 2 when absent. The next is closed with `busy`, or
-   * replaces one that fell silent.
+   * The largest number of inbound connections from one fingerprint, 2 by default. A further one is closed
+   * with `busy`, or replaces one that has fallen silent.
    */
   readonly connectionsPerFingerprintMax?: number;
   /** Bidirectional streams a peer may have open at once. */
@@ -40,7 +46,10 @@ export interface DialTarget {
   readonly alpn: string;
   /** `ip:port`, `[ip]:port`, or `name:port`, which is looked up. */
   readonly address: string;
-  /** The pinned fingerprint, or null to learn it (send nothing that a stranger must not read). */
+  /**
+   * The fingerprint that the peer must have. With null any key may answer, so send nothing that a stranger
+   * must not read.
+   */
   readonly fingerprint: string | null;
   readonly timeoutMs?: number;
   /**
@@ -62,7 +71,7 @@ export interface Connection {
   readonly direction: 'inbound' | 'outbound';
   /** Lowercase hex SHA-256 of the peer's SubjectPublicKeyInfo DER, proved by the handshake. */
   readonly fingerprint: string;
-  /** The key itself, 64 hex digits. */
+  /** The peer's raw public key, as 64 hex digits. */
   readonly publicKey: string;
   readonly address: string;
   /**
@@ -71,7 +80,10 @@ export interface Connection {
   readonly heldBytes: number;
   /** Opens a stream of ours; null when the peer's stream limit is reached or the connection is ending. */
   openStream(kind: 'bidirectional' | 'unidirectional'): Stream | null;
-  /** Streams the peer opens. Earlier ones are delivered first. Set once. */
+  /**
+   * Sets the handler of the streams that the peer opens. Streams that were opened earlier are delivered
+   * first. Call it only once.
+   */
   onStream(handler: (stream: Stream) => void): void;
   /**
    * Calls the handler once, after all other events. If the connection is already closed, it is called
@@ -79,8 +91,9 @@ export interface Connection {
    */
   onClosed(handler: (end: LinkClosed) => void): void;
   /**
-   * Calls the handler once, when QUIC has received this many bytes, also those that never reach a stream: the
-   * library keeps some of them for as long as the connection lasts. Never called over TCP. Set once.
+   * Calls the handler once, when QUIC has received `bytesMax` bytes. Bytes that never reach a stream count
+   * too, because quiche keeps some of them for as long as the connection lasts. The handler is never called
+   * over TCP. Set it only once.
    */
   onWorn(bytesMax: number, handler: () => void): void;
   /** Over QUIC, the next datagram is sent a second time unless the peer acknowledges it within 25 ms. */
@@ -90,12 +103,15 @@ export interface Connection {
 }
 
 export interface StreamHandler {
-  /** Bytes that arrived; they belong to the receiver. Return false to stop reading until `resume()`. */
+  /**
+   * Delivers bytes that have arrived, which the handler may keep. Return false to stop reading until
+   * `resume()`.
+   */
   // biome-ignore lint/suspicious/noConfusingVoidType: most readers want everything and return nothing
   data(bytes: Uint8Array): boolean | void;
   /** The peer finished its side: no more data. */
   end(): void;
-  /** What `write` refused fits again. */
+  /** Called when the send buffer has room again after `write` refused bytes. */
   drain?(): void;
   /** The send buffer is empty again. */
   emptied?(): void;
@@ -112,13 +128,13 @@ export interface Stream {
   /** Starts delivery. Call once. */
   open(handler: StreamHandler): void;
   /**
-   * Queues bytes; takes all or nothing. False: more than `streamBufferedBytesMax` would wait; try again at
-   * `drain`.
+   * Queues all of the bytes, or none. Returns false if more than `streamBufferedBytesMax` would wait. In that
+   * case, try again at `drain`.
    */
   write(bytes: Uint8Array): boolean;
   /**
-   * As `write`, and the packets leave before it returns, instead of at the end of the turn: slow work may
-   * follow. `bufferedBytesMax` replaces the stream's bound.
+   * Like `write`, but the packets leave before the call returns, and not at the end of the turn. Use it when
+   * slow work may follow. `bufferedBytesMax` replaces the stream's limit.
    */
   writeNow(bytes: Uint8Array, bufferedBytesMax?: number): boolean;
   /** Closes our side after the queued data. Idempotent. */
@@ -163,19 +179,22 @@ export interface Endpoint {
   /** Bound addresses with real ports, in the order given. */
   readonly listening: readonly string[];
   readonly fingerprint: string;
-  /** Empty where both carriers are used, or one was switched off. */
+  /** The carriers that the endpoint wanted but cannot use. A carrier that was switched off is not listed. */
   readonly missing: readonly MissingCarrier[];
-  /** What the dials of the last day have shown. */
+  /** The addresses whose path drops long packets, according to the dials of the last day. */
   readonly narrowPaths?: readonly NarrowPath[];
   /** The HTTP proxy of dials over TCP. */
   readonly proxy?: string | undefined;
   /**
    * Moves an endpoint with one address to a wildcard that covers it, or back. The port and the open
-   * connections stay. Throws `ListenError`, and then listens where it did.
+   * connections stay. If the move fails, it throws `ListenError` and listens at the old address again.
    */
   moveTo(host: '0.0.0.0' | '[::]' | '127.0.0.1'): Promise<void>;
   register(protocol: ProtocolRegistration): Registration;
-  /** Exactly one of the handler's methods is called, once, unless cancelled first. Returns how to cancel. */
+  /**
+   * Dials a peer, and returns a function that cancels the dial. Unless it is cancelled first, exactly one of
+   * the handler's methods is called, once.
+   */
   dial(target: DialTarget, handler: EndpointDialHandler): () => void;
   /** The carrier of an open connection; null for an unknown id. */
   carrierOf(connectionId: string): CarrierName | null;

@@ -7,7 +7,7 @@ import type { Result } from '../protocol/types.ts';
 import type { CarrierName } from './types.ts';
 
 export interface WireEvents {
-  /** A sign of life from the peer. `wearBytes`: what it counts towards `Connection.onWorn`. */
+  /** Reports a sign of life from the peer. `wearBytes` is added to the count for `Connection.onWorn`. */
   heard(wearBytes?: number): void;
   /**
    * The connection has work to do: before the event loop continues, or after all waiting packets have been
@@ -24,13 +24,13 @@ export interface WireEvents {
 /** The key that TLS proved. */
 export interface ProvenKey {
   readonly fingerprint: string;
-  /** 64 hex digits. */
+  /** The raw public key, as 64 hex digits. */
   readonly publicKey: string;
 }
 
 export interface WirePeer {
   readonly alpn: string;
-  /** Or why the key is refused. */
+  /** The peer's key, or the reason why it is refused. */
   readonly key: Result<ProvenKey, string>;
 }
 
@@ -43,14 +43,14 @@ export const serverBit = 1;
 export const unidirectionalBit = 2;
 
 /**
- * Streams have the ids of QUIC (RFC 9000, section 2.1): the lowest bit is set for the server's, the next one
- * for those with one direction.
+ * The streams of a carrier. They have the ids of QUIC (RFC 9000, section 2.1): the lowest bit is set if the
+ * server opened the stream, and the next bit if the stream is unidirectional.
  */
 export interface StreamWire {
   /** Whether any stream has unread data. */
   isReadable(): boolean;
   isStreamReadable(id: number): boolean;
-  /** The streams that have. */
+  /** The ids of the streams that have unread data. */
   readable(): Iterable<number>;
   /**
    * Reads received data into `into`. Returns the number of bytes and whether the stream ends with them; null
@@ -66,7 +66,7 @@ export interface StreamWire {
   checkWritable(id: number): void;
   /** Asks the peer to stop sending on the stream. */
   stopReading(id: number, code: number): void;
-  /** Breaks off what we send. */
+  /** Aborts our side of the stream with an error code. */
   stopWriting(id: number, code: number): void;
   /** How many more streams of that kind the peer allows. */
   streamsLeft(kind: 'bidirectional' | 'unidirectional'): number;
@@ -79,11 +79,13 @@ export interface Wire {
   readonly address: string;
   /** See `Connection.heldBytes`. */
   readonly heldBytes: number;
-  /** Why a dial has had no answer, where the cause lies before the peer. */
+  /**
+   * Explains why a dial has had no answer, if the cause lies on the way to the peer, as with a silent proxy.
+   */
   readonly silence?: string | null;
   /**
-   * The peer answers short packets, and long ones do not reach it. Absent where the idle time-out ends such a
-   * connection.
+   * True when the peer answers short packets, but long ones do not reach it. TCP does not have this field,
+   * because its idle time-out ends such a connection.
    */
   readonly dropsLongPackets?: boolean;
   /** Called once, by the connection. No event is delivered before this call. */
@@ -92,9 +94,9 @@ export interface Wire {
   admitted(): void;
   /** Called in each round, after the streams were read. */
   tidy(): void;
-  /** Null until the handshake is done. */
+  /** Returns the peer's protocol and key, or null until the handshake is done. */
   peer(): WirePeer | null;
-  /** Hands what is ready to the socket. True when more waits, for another turn. */
+  /** Hands the packets that are ready to the socket. Returns true when more are waiting for another turn. */
   pump(handshaking: boolean): boolean;
   /** Whether the peer has received all sent data, as far as the carrier knows. */
   isDelivered(): boolean;
@@ -108,11 +110,11 @@ export interface Wire {
   timeoutMs(): number | null;
   timeoutOver(): void;
   /**
-   * Keeps the next datagram. The returned function sends it again if data is still unacknowledged. Absent
-   * without datagrams.
+   * Keeps the next datagram. The returned function sends it again if data is still unacknowledged. Only QUIC
+   * has this method.
    */
   keepNextDatagram?(): () => void;
-  /** Makes the peer answer. */
+  /** Sends a keep-alive, which the peer has to answer. */
   askForLife(): void;
   /** Releases all resources without a message to the peer. */
   discard(): void;

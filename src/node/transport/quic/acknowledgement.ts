@@ -1,7 +1,7 @@
 /**
- * When received data is acknowledged. The acknowledgement of a single datagram travels with the next packet
- * to the peer, or alone after 10 to 20 ms. RFC 9000 allows a delay of 25 ms (`max_ack_delay`, section 18.2)
- * and asks for an acknowledgement of every second packet (section 13.2.2).
+ * Decides when received data is acknowledged. The acknowledgement of a single datagram travels with the next
+ * packet to the peer, or alone after 10 to 20 ms. RFC 9000 allows a delay of 25 ms (`max_ack_delay`, section
+ * 18.2) and asks for an acknowledgement of every second packet (section 13.2.2).
  */
 import type { TransportTimers } from '../timers.ts';
 

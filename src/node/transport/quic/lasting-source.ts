@@ -1,7 +1,7 @@
 /**
- * A wildcard UDP socket sends from the address that the system prefers, and that is a privacy address where
- * there is one. A peer that has dialled the lasting address drops such answers, and so does its firewall.
- * Node has no function for the preference.
+ * Makes a UDP socket send from the machine's lasting IPv6 address. A wildcard socket sends from the address
+ * that the system prefers, which is a privacy address where there is one. A peer that has dialled the lasting
+ * address drops such answers, and so does its firewall. Node has no function to change the preference.
  */
 import { readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -15,8 +15,9 @@ const addressBytes = 28;
 
 // t[impl listen.dialable]
 /**
- * Node does not tell a socket's descriptor, so this sets the option on each IPv6 socket with that port.
- * Throws where the system cannot.
+ * Makes the sockets on a port prefer the lasting source address. Node does not reveal a socket's descriptor,
+ * so this sets the option on each IPv6 socket of the process with that port. Throws on a system that does not
+ * support this.
  */
 export function preferLastingSource(port: number): void {
   const library = (createRequire(import.meta.url)('koffi') as typeof import('koffi')).load(null);

@@ -14,16 +14,22 @@
  * one, and a period ends only with news of a loss.
  */
 
-/** Every IPv4 path carries packets of 576 bytes (RFC 791), which leaves this much beside the headers. */
+/**
+ * The longest datagram that counts as short. Every IPv4 path carries packets of 576 bytes (RFC 791), which
+ * leaves this much beside the headers.
+ */
 const shortBytesMax = 500;
-/** Room for a header and a few bytes of data. */
+/** The size of a probe datagram, which has room for a header and a few bytes of data. */
 export const probeBytes = 100;
 /**
- * Earlier time-outs are ordinary losses. A probe splits the data into more datagrams, which harms a line that
- * is merely lossy.
+ * Probes begin at this many time-outs, because fewer are ordinary losses. A probe splits the data into more
+ * datagrams, which harms a line that is merely lossy.
  */
 const timeoutsBeforeProbe = 3;
-/** Pieces of a payload slip through in short datagrams, so not everything is lost. */
+/**
+ * A period is bad when it loses more than this share of its bytes. It never loses all, because pieces of a
+ * payload slip through in short datagrams.
+ */
 const lostShareMin = 0.8;
 const badPeriodsMin = 2;
 /**
@@ -34,7 +40,7 @@ const overdueFactor = 3;
 
 interface Period {
   readonly sinceMs: number;
-  /** How many periods directly before this one lost nearly all. */
+  /** How many periods directly before this one lost nearly all their bytes. */
   readonly badBefore: number;
   sentBytes: number;
   lostBytes: number;
@@ -51,7 +57,10 @@ export class LongDatagrams {
    * answer to a retransmission.
    */
   #timeouts = 0;
-  /** Null while only short datagrams are sent, so that an idle link costs no counting. */
+  /**
+   * The period that is being measured. It is null while only short datagrams are sent, so that an idle link
+   * needs no counting.
+   */
   #period: Period | null = null;
   /**
    * The timer fired, and the connection has not tried to send since. It counts as a time-out only if a
@@ -61,7 +70,7 @@ export class LongDatagrams {
   #hasTimerFired = false;
   areDropped = false;
 
-  /** `lostBytes` counts all that the connection has lost so far. */
+  /** `lostBytes` returns the total number of bytes that the connection has lost so far. */
   constructor(periodMs: number, lostBytes: () => number, nowMs: () => number) {
     this.#nowMs = nowMs;
     this.#periodMs = periodMs;
@@ -73,7 +82,9 @@ export class LongDatagrams {
     return this.#hasTimerFired && this.#timeouts + 1 >= timeoutsBeforeProbe;
   }
 
-  /** The connection sent a datagram, or with 0 had nothing to send. */
+  /**
+   * Notes that the connection sent a datagram of this size. A size of 0 means that it had nothing to send.
+   */
   sent(bytes: number): void {
     if (this.#period === null && bytes > shortBytesMax) {
       this.#countedLostBytes = this.#lostBytes();
@@ -110,7 +121,8 @@ export class LongDatagrams {
     }
     this.#timeouts = 0;
     this.#countedLostBytes += lostBytes;
-    // The bound keeps losses of datagrams from before the period from hiding later progress.
+    // Cap the lost bytes at the sent ones. Otherwise losses of datagrams from before the period would hide
+    // later progress.
     period.lostBytes = Math.min(period.sentBytes, period.lostBytes + lostBytes);
     if (nowMs - period.sinceMs < this.#periodMs) return;
     const isBad = period.lostBytes > period.sentBytes * lostShareMin;

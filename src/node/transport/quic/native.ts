@@ -1,4 +1,4 @@
-/** The one place that names the quiche binding. Everything above speaks of `NativeConnection`. */
+/** The only file that imports the quiche binding. All other code uses the names that it exports. */
 import { quiche } from '@matrixai/quic/native/index.js';
 import type { Config, Connection, Header, Host, RecvInfo } from '@matrixai/quic/native/types.js';
 

@@ -13,11 +13,11 @@ const longHeaderBit = 0x80;
 interface PacketHeader {
   /** Connection id the packet is addressed to, as a map key. */
   readonly destination: string;
-  /** Only such a packet can start a connection. */
+  /** Whether the packet has a long header. Only such a packet can start a connection. */
   readonly long: boolean;
 }
 
-/** Null when the datagram cannot be a QUIC packet for us. */
+/** Reads the header of a datagram. Returns null when the datagram cannot be a QUIC packet for this node. */
 export function readPacketHeader(datagram: Buffer): PacketHeader | null {
   const first = datagram[0];
   if (first === undefined) return null;

@@ -1,7 +1,7 @@
 /**
- * QUIC: a UDP socket per listen address, shared by every protocol and every dial. Datagrams are routed by
- * connection id; those of strangers may start a handshake, after version negotiation, the stateless retry and
- * the limits. Until a packet has passed all that is stateless, it costs no memory.
+ * The QUIC carrier. It has one UDP socket per listen address, which every protocol and every dial shares.
+ * Datagrams are routed by their connection id. A datagram with an unknown id may start a handshake, once it
+ * has passed version negotiation, the stateless retry and the limits. Until then it costs no memory.
  */
 import { randomBytes } from 'node:crypto';
 import { orElse } from '../../../support/files/index.ts';
@@ -38,7 +38,10 @@ export class QuicCarrier implements Carrier, UdpReceiver {
   readonly #routes = new Map<string, QuicWire>();
   readonly #clientConfigs = new Map<string, NativeConfig>();
   #serverConfig: NativeConfig | null = null;
-  /** Its connections move to the next socket, if that has the same port. */
+  /**
+   * The socket that was released last. Its connections move to the next socket that is bound, if that has the
+   * same port.
+   */
   #released: UdpSocket | null = null;
 
   constructor(core: EndpointCore, gate: Gate) {
@@ -88,7 +91,7 @@ export class QuicCarrier implements Carrier, UdpReceiver {
     return this.#wire(native, socket, remote, [connectionIdKey(ourId)], unreachable);
   }
 
-  /** Datagrams leave when they are made. */
+  /** There is nothing to wait for, because QUIC sends each datagram as soon as it is made. */
   async flushed(): Promise<void> {}
 
   async close(): Promise<void> {
@@ -195,6 +198,6 @@ function reply(socket: UdpSocket, remote: Remote, write: (out: Uint8Array) => nu
   try {
     socket.send(out.subarray(0, write(out)), remote);
   } catch {
-    // A header quiche cannot answer deserves no answer.
+    // If quiche cannot build an answer to the header, the packet is dropped.
   }
 }

@@ -1,4 +1,7 @@
-/** How quiche is set up: mutual TLS that judges nothing but the signature, finite windows, no migration. */
+/**
+ * The configuration of quiche: mutual TLS that checks only the signature, finite flow-control windows, and no
+ * connection migration.
+ */
 import type { Identity } from '../identity.ts';
 import type { TransportLimits } from '../limits.ts';
 import { type NativeConfig, quiche } from './native.ts';
@@ -29,8 +32,8 @@ export function clientConfig(identity: Identity, limits: TransportLimits, alpn: 
 function commonConfig(identity: Identity, limits: TransportLimits): NativeConfig {
   const key = Buffer.from(identity.privateKey.export({ format: 'pem', type: 'pkcs8' }));
   const certificate = Buffer.from(identity.certificate);
-  // A certificate is demanded of both sides, and whatever chain, name or date it has is let through: the
-  // fingerprint of its key is judged after the handshake. Only Ed25519 may sign.
+  // Both sides must show a certificate, but its chain, name and dates are not checked. The fingerprint of its
+  // key is judged after the handshake. Only Ed25519 signatures are accepted.
   const config = quiche.Config.withBoringSslCtx(true, true, null, [key], [certificate], 'ed25519');
   // t[impl idle.timeout]
   config.setMaxIdleTimeout(limits.idleTimeoutMs);
@@ -45,7 +48,7 @@ function commonConfig(identity: Identity, limits: TransportLimits): NativeConfig
   config.setMaxRecvUdpPayloadSize(datagramBytesAcceptedMax);
   config.setDisableActiveMigration(true);
   // t[impl flow.congestion]
-  // Random loss is no sign of congestion on a mobile line, and BBR goes by the measured rate.
+  // Use BBR, which goes by the measured rate, because random loss on a mobile line is no sign of congestion.
   config.setCcAlgorithmName('bbr');
   // Datagrams leave when they are made: there is no timer fine enough to pace them.
   config.enablePacing(false);

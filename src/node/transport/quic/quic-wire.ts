@@ -19,7 +19,7 @@ export interface QuicWireOptions {
   readonly local: NativeHost;
   readonly limits: TransportLimits;
   readonly timers: TransportTimers;
-  /** Dials only: the system would not send to that address. */
+  /** Called with the error code when the system refuses to send to the peer's address. Only dials have it. */
   readonly unreachable?: ((code: string) => void) | undefined;
   /** The connection has ended and its ids can be reused. */
   gone(): void;
@@ -28,7 +28,10 @@ export interface QuicWireOptions {
 /** Shared by all connections: quiche writes each packet here, and a copy of its exact length is sent. */
 const packet = Buffer.alloc(65_535);
 
-/** Header, connection id, tag and the head of a stream frame. */
+/**
+ * The bytes of a datagram that carry no data: the header, the connection id, the authentication tag and the
+ * head of a stream frame.
+ */
 const datagramOverheadBytes = 50;
 
 export class QuicWire implements Wire, StreamWire {
@@ -71,7 +74,8 @@ export class QuicWire implements Wire, StreamWire {
   }
 
   /**
-   * A wire that uses the socket `from` goes on over `to`, which has the same port. The peer notices nothing.
+   * Moves the wire to the socket `to` if it uses the socket `from`. Both have the same port, so the peer
+   * notices nothing.
    */
   changeSocket(from: UdpSocket, to: UdpSocket): void {
     const { socket, remote } = this.#options;
@@ -106,21 +110,25 @@ export class QuicWire implements Wire, StreamWire {
     if (this.#events === null || port !== remote.port || socketHost !== remote.socketHost) return;
     try {
       this.#native.recv(datagram, this.#receiveInfo);
-      // What follows a lost datagram brings nothing to read yet, and has to be acknowledged at once.
+      // A datagram that follows a lost one brings nothing to read yet. It is not counted here, so that it is
+      // acknowledged at once.
       if (this.#acknowledgement.isWaiting || this.#native.isReadable()) this.#acknowledgement.received();
     } catch {
-      // Quiche noted the error and closes; the next round sends its last words and reads why.
+      // Quiche has noted the error and is closing the connection. The next round sends the close message and
+      // reads the reason.
       this.#acknowledgement.hasWords();
     }
     this.#heardAt = timers.monotonicMs();
     this.#long.heard();
-    // Only data fills a datagram, once the handshake is over.
+    // Count a datagram that is over half full as held data, because after the handshake only stream data
+    // makes one so long.
     if (datagram.length * 2 > limits.datagramBytesMax) this.heldBytes += datagram.length;
     // Quiche keeps a record of each acknowledgement until the peer confirms it, so a short datagram counts as
     // a full one.
     this.#events.heard(Math.max(datagram.length, limits.datagramBytesMax));
     // t[impl flow.lone-datagram]
-    // More datagrams usually follow a full one, and are answered together.
+    // Handle a lone short datagram at once. A full one is usually followed by more, and they are answered
+    // together.
     if (this.#acknowledgement.mayWait && datagram.length < limits.datagramBytesMax)
       this.#events.messageArrived();
     else this.#events.changed('after-reads');
@@ -130,7 +138,8 @@ export class QuicWire implements Wire, StreamWire {
     const failure = this.#failure;
     this.#failure = null;
     if (failure !== null) throw failure.error;
-    // Nobody migrates here, but quiche keeps such events until they are fetched.
+    // Discard quiche's path events and retired ids. Connections never migrate here, but quiche keeps these
+    // until they are fetched.
     while (this.#native.pathEventNext() !== null);
     while (this.#native.retiredScidNext() !== null);
   }
@@ -149,7 +158,8 @@ export class QuicWire implements Wire, StreamWire {
   pump(handshaking: boolean): boolean {
     const { socket, remote, limits, unreachable } = this.#options;
     // t[impl flow.acknowledged]
-    // While sent data is not acknowledged, quiche may hold more that can leave now.
+    // Delay the acknowledgement only when all sent data is acknowledged. Otherwise quiche may hold more data
+    // that can leave now.
     if (!handshaking && this.#acknowledgement.mayWait && this.isDelivered()) {
       this.#acknowledgement.wait();
       return false;
@@ -159,8 +169,8 @@ export class QuicWire implements Wire, StreamWire {
     this.#acknowledgement.sent();
     for (let count = 0; count < limits.datagramsPerTurnMax; count += 1) {
       const made = this.#native.send(this.#long.isProbeDue ? packet.subarray(0, probeBytes) : this.#room);
-      // Packets of the handshake cannot be shortened. Data of the peer shows that both sides have finished
-      // it.
+      // Watch for dropped long datagrams only after the handshake, whose packets cannot be shortened. Stream
+      // data from the peer shows that both sides have finished it.
       if (this.#hasStreamData) this.#long.sent(made?.[0] ?? 0);
       if (made === null) return false;
       const datagram = Buffer.allocUnsafe(made[0]);
@@ -177,7 +187,10 @@ export class QuicWire implements Wire, StreamWire {
     return this.#repeat;
   }
 
-  /** A peer that gets both copies discards the second by its packet number (RFC 9000, section 12.3). */
+  /**
+   * Sends the kept datagram again if data is still unacknowledged. A peer that gets both copies discards the
+   * second by its packet number (RFC 9000, section 12.3).
+   */
   readonly #repeat = (): void => {
     const kept = this.#kept;
     this.#kept = null;
@@ -186,8 +199,8 @@ export class QuicWire implements Wire, StreamWire {
   };
 
   /**
-   * Quiche does not report unacknowledged data. While there is any, its next timer is the retransmission
-   * timer, which is much earlier than the idle time-out.
+   * Whether the peer has acknowledged all sent data. Quiche does not report this directly. But while data is
+   * unacknowledged, its next timer is the retransmission timer, which is much earlier than the idle time-out.
    */
   isDelivered(): boolean {
     const timeout = this.#native.timeout();
@@ -199,7 +212,10 @@ export class QuicWire implements Wire, StreamWire {
     this.#native.close(true, code, reason);
   }
 
-  /** Nobody waits for words of ours when the peer closed or fell silent. */
+  /**
+   * A connection is over at once when the peer has closed it or fallen silent, because that peer does not
+   * wait for our close message.
+   */
   state(): 'alive' | 'ending' | 'over' {
     if (this.#isSilent || this.#native.isClosed()) return 'over';
     if (!this.#native.isDraining()) return 'alive';
@@ -224,8 +240,8 @@ export class QuicWire implements Wire, StreamWire {
 
   // t[impl idle.timeout]
   /**
-   * Quiche starts its idle time-out again when it asks for a sign of life (RFC 9000, section 10.1), so it
-   * would end too late.
+   * The time left until the idle time-out, counted from the peer's last datagram. Quiche's own time-out would
+   * end too late, because it restarts when quiche sends a keep-alive (RFC 9000, section 10.1).
    */
   #silenceLeftMs(): number {
     const { limits, timers } = this.#options;
@@ -275,12 +291,13 @@ export class QuicWire implements Wire, StreamWire {
 
   // t[impl flow.full-datagrams]
   /**
-   * Of long data, as much as fills whole datagrams. Quiche would send the rest of its window in a short one,
-   * whose acknowledgement frees room for another short one. On a slow line most datagrams end up short.
+   * How many bytes to hand to quiche: of long data, only as much as fills whole datagrams. Quiche would send
+   * the rest of its window in a short datagram, whose acknowledgement frees room for another short one. On a
+   * slow line most datagrams would end up short.
    */
   #lengthToSend(id: number, length: number): number {
     const perDatagram = this.#options.limits.datagramBytesMax - datagramOverheadBytes;
-    // Without data under way no acknowledgement would come to widen the window.
+    // Hold nothing back when no data is in flight, because no acknowledgement would come to widen the window.
     if (length <= perDatagram || this.isDelivered()) return length;
     try {
       const capacity = this.#native.streamCapacity(id);
@@ -336,12 +353,15 @@ export class QuicWire implements Wire, StreamWire {
     try {
       this.#native.streamShutdown(id, side, code);
     } catch {
-      // Quiche collected the stream before.
+      // Quiche has already forgotten the stream.
     }
   }
 }
 
-/** What quiche throws carries the name of its error, for instance `StreamReset(5)`. */
+/**
+ * Converts an error of quiche to `StreamBroken`. Quiche's message has the name of the error, for instance
+ * `StreamReset(5)`.
+ */
 function broken(error: unknown, what: string): StreamBroken {
   const text = errorText(error);
   const code = /^Stream(?:Reset|Stopped)\((\d+)\)/.exec(text)?.[1];

@@ -1,7 +1,8 @@
 /**
- * Tokens of the stateless retry: a client that sends one back can receive at the address it claims. A token
- * holds the connection id the client chose first and when it ends, under a MAC over both, the client's
- * address and port, and the id we answered with. Nothing is remembered; a restart makes old tokens void.
+ * The tokens of the stateless retry. A client that sends one back proves that it can receive at the address
+ * that it claims. A token holds its expiry time and the connection id that the client chose first. Its MAC
+ * covers both, as well as the client's address and port and the id that we answered with. Tokens are not
+ * stored, and a restart makes all earlier ones invalid.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 

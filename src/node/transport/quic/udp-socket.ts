@@ -9,7 +9,7 @@ import { type ListenAddress, listenAddress, listenError, socketHostOf } from '..
 import type { TransportLog } from '../log.ts';
 import { preferLastingSource } from './lasting-source.ts';
 
-/** Room for the bursts of many connections; the system may grant less. */
+/** The size of the socket's buffers, with room for bursts of many connections. The system may grant less. */
 const socketBufferBytes = 4 * 1_048_576;
 
 /** The remote address of a datagram in all the forms that the carrier needs. */
@@ -17,27 +17,30 @@ export interface Remote {
   /** Canonical IP literal without brackets; IPv4 even on a dual-stack socket. */
   readonly host: string;
   readonly port: number;
-  /** As the socket wants it. */
+  /** The host as the socket needs it, with IPv4 in mapped form on a dual-stack socket. */
   readonly socketHost: string;
 }
 
 export interface UdpSocket extends ListenAddress {
   send(datagram: Uint8Array, to: Remote): void;
-  /** Sends, and tells the system's error code when it refused. Never synchronously. */
+  /**
+   * Sends a datagram, and calls `failed` with the error code if the system refuses it. `failed` is never
+   * called synchronously.
+   */
   sendReporting(datagram: Uint8Array, to: Remote, failed: (code: string) => void): void;
   /** Number of datagrams that wait for the operating system. */
   queued(): number;
-  /** How a peer's address looks from this socket. */
+  /** Builds the forms of a peer's address that this socket needs. */
   remote(host: string, port: number): Remote;
   close(): Promise<void>;
 }
 
 export interface UdpReceiver {
-  /** The buffer belongs to the receiver. */
+  /** Called for each received datagram. The receiver may keep the buffer. */
   datagram(socket: UdpSocket, datagram: Buffer, socketHost: string, port: number): void;
 }
 
-/** Throws `ListenError`. */
+/** Binds a UDP socket, and passes its datagrams to `receiver`. Throws `ListenError`. */
 export async function bindUdpSocket(
   wanted: ListenAddress,
   receiver: UdpReceiver,
@@ -47,7 +50,8 @@ export async function bindUdpSocket(
   const socket = createSocket({
     type: family === 4 ? 'udp4' : 'udp6',
     ipv6Only: family === 6 && !wanted.dualStack,
-    // Addresses are literals: nothing is resolved, and a datagram leaves in the turn it is sent.
+    // Skip the resolver, because all addresses are IP literals. A datagram then leaves in the same turn in
+    // which it is sent.
     lookup: (host, _options, found) => found(null, host, family),
   });
   const listening = once(socket, 'listening');

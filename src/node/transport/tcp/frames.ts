@@ -9,29 +9,29 @@ export const frameKinds = {
   data: 1,
   /** The last bytes of a stream; may be empty. */
   end: 2,
-  /** The sender sends no more on the stream: a code. */
+  /** The sender aborts its side of the stream. The body is an error code. */
   reset: 3,
-  /** The sender reads no more of the stream: a code. */
+  /** The sender has stopped reading the stream. The body is an error code. */
   stop: 4,
   /** Flow control: the receiver may send this many more bytes on the stream. */
   streamWindow: 5,
   /** Flow control: the receiver may send this many more bytes on all streams together. */
   window: 6,
-  /** The peer is to answer with `alive`. */
+  /** A keep-alive, which the peer answers with `alive`. */
   ask: 7,
   alive: 8,
   /** The listening port of the dialling node, sent as its first frame. */
   port: 9,
-  /** A code and a reason; nothing follows. */
+  /** Closes the connection. The body is a code and a reason, and no frame follows. */
   close: 10,
 } as const;
 
 const headBytes = 7;
 export const frameBodyBytesMax = 65_535;
-/** Frames other than data are short. */
+/** The longest body of a frame that carries no stream data. */
 const shortBodyBytesMax = 1_024;
 
-/** The head of a frame, and its body where that is a number. */
+/** Encodes a frame. A body that is a number takes four bytes. */
 export function frame(kind: number, stream: number, body: Uint8Array | number | null = null): Uint8Array {
   const length = body === null ? 0 : typeof body === 'number' ? 4 : body.length;
   const bytes = Buffer.allocUnsafe(headBytes + length);
@@ -46,7 +46,7 @@ export function frame(kind: number, stream: number, body: Uint8Array | number | 
 interface FrameReader {
   /** A received piece of stream data. `ends` is true for the last piece of an `end` frame. */
   data(stream: number, bytes: Uint8Array, ends: boolean): void;
-  /** Any other frame, whole. */
+  /** A complete frame of any kind that carries no stream data. */
   frame(kind: number, stream: number, body: Buffer): void;
 }
 
@@ -61,7 +61,10 @@ export class FrameSplitter {
   #stream = 0;
   #ends = false;
 
-  /** Why the peer broke the format, or null. */
+  /**
+   * Passes the frames in the received bytes to `reader`. Returns how the peer broke the format, or null if it
+   * did not.
+   */
   push(arrived: Buffer, reader: FrameReader): string | null {
     let bytes = this.#kept.length === 0 ? arrived : Buffer.concat([this.#kept, arrived]);
     this.#kept = nothing;

@@ -1,18 +1,24 @@
 /**
- * Tests whether the path to a node drops long packets. A node ends a connection at once that begins with
+ * Tests whether the path to a node drops long packets. A node immediately ends a connection that begins with
  * anything but TLS, so its answer shows that the first packet arrived.
  */
 import { createConnection } from 'node:net';
 import { parseHostPort } from './proxy-tunnel.ts';
 
 const shortBytes = 16;
-/** Fills a packet on Ethernet. */
+/** The size of the long probe, which fills a packet on Ethernet. */
 const longBytes = 1_500;
-/** So many of each, that a line that loses packets by chance is not taken for such a path. */
+/**
+ * Each size is tried this many times, so that random packet loss is not mistaken for a path that drops long
+ * packets.
+ */
 const tries = 4;
 const connectMs = 3_000;
 const shortAnswerMs = 3_000;
-/** Time for two retransmissions, and less than the system takes to try shorter packets by itself. */
+/**
+ * How long a long probe waits for its answer. That is enough for two retransmissions, and less than the
+ * system takes to try shorter packets by itself.
+ */
 const longAnswerMs = (roundTripMs: number) => 1_000 + 7 * roundTripMs;
 
 // t[impl carrier.probe-path]
@@ -33,7 +39,7 @@ export async function dropsLongPackets(address: string): Promise<boolean> {
   return long.length * 2 > tries && long.every((one) => one === 'no-answer');
 }
 
-/** Milliseconds from sending the bytes until the answer. */
+/** Sends `bytes` zeros over a new connection, and measures the milliseconds until the answer. */
 function answerTo(
   to: { readonly host: string; readonly port: number },
   bytes: number,

@@ -18,7 +18,7 @@ export interface HttpProxy extends HostPort {
   readonly credentials?: string;
 }
 
-/** No tunnel came about. The message says what the operator can do. */
+/** The tunnel through the proxy could not be opened. The message says what the operator can do. */
 export class ProxyError extends Error {
   override readonly name = 'ProxyError';
 }
@@ -60,8 +60,8 @@ export function parseHostPort(text: string): HostPort | null {
 }
 
 /**
- * Writes wait until the proxy has agreed. Fails with `ProxyError` until then. The dial's time-out bounds the
- * wait.
+ * A tunnel through an HTTP proxy. Writes wait until the proxy has accepted the `CONNECT`, and any failure
+ * before that is a `ProxyError`. The dial's time-out bounds the wait.
  */
 export class ProxyTunnel extends Duplex {
   readonly #socket: Socket;
@@ -101,7 +101,9 @@ export class ProxyTunnel extends Duplex {
     return this.#socket.bytesRead;
   }
 
-  /** Why a dial that runs out of time now has failed; null once the tunnel is open. */
+  /**
+   * The explanation for a dial that times out while the proxy has not answered. Null once the tunnel is open.
+   */
   get silence(): string | null {
     if (this.#answer === null) return null;
     return `the proxy ${this.#proxy} did not answer in time for ${this.#to}: check that it runs, and can reach that address`;

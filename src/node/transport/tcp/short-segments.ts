@@ -1,6 +1,6 @@
 /**
- * A TCP socket whose packets pass every path, in both directions. Node has no function for the size of
- * segments.
+ * Creates TCP sockets whose packets are short enough for every path, in both directions. It calls the C
+ * library, because Node has no function to set the size of segments.
  */
 import { closeSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -13,7 +13,7 @@ import { orElse } from '../../../support/files/index.ts';
  */
 const segmentBytes = 536;
 
-/** Linux's numbers. */
+/** The values of Linux's constants for `socket` and `setsockopt`. */
 const families = { 4: 2, 6: 10 };
 const stream = 1;
 const closeOnExec = 0x80000;
@@ -27,8 +27,8 @@ let open: OpenSocket | null | undefined;
 
 // t[impl carrier.short-segments]
 /**
- * A socket that is not connected yet. Null where the system makes none: a dial then uses a plain one, which
- * reports any lasting error.
+ * Returns an unconnected socket with short segments, or null if the system cannot create one. A dial then
+ * uses a plain socket, which reports any lasting error.
  */
 export function socketWithShortSegments(family: 4 | 6): Socket | null {
   if (open === undefined) open = load();

@@ -14,8 +14,8 @@ import { type HostPort, type HttpProxy, ProxyTunnel } from './proxy-tunnel.ts';
 import { socketWithShortSegments } from './short-segments.ts';
 import { TlsWire } from './tls-wire.ts';
 
-// An import would also load all root certificates, which no link needs. Most commands need no TLS of Node at
-// all.
+// Load `node:tls` on demand, because most commands do not need it. An `import` would also load all root
+// certificates, which no link needs.
 const tls = () => process.getBuiltinModule('node:tls');
 
 export class TcpCarrier implements Carrier {
@@ -52,12 +52,13 @@ export class TcpCarrier implements Carrier {
   async release({ text }: ListenAddress): Promise<void> {
     const server = this.#servers.get(text);
     this.#servers.delete(text);
-    // The port is free at once. The callback of `close` would wait for the connections to end.
+    // Do not wait for the callback of `close`, which comes only when all connections have ended. The port is
+    // free at once.
     server?.close();
   }
 
   protocolsChanged(): void {
-    // Every handshake asks for them.
+    // There is nothing to update, because each handshake reads the current protocols.
   }
 
   // t[impl dial.socket]
@@ -75,7 +76,10 @@ export class TcpCarrier implements Carrier {
   }
 
   // t[impl dial.proxy]
-  /** The peer sees the proxy's address, so this node names no port to dial there. */
+  /**
+   * Dials through an HTTP proxy. The peer sees the proxy's address, so this node does not send its listening
+   * port.
+   */
   connectThrough(
     proxy: HttpProxy,
     to: HostPort,
@@ -118,7 +122,7 @@ export class TcpCarrier implements Carrier {
   #accept(raw: Socket): void {
     const { protocols } = this.#core;
     const { remoteAddress, remotePort } = raw;
-    // It may be gone already.
+    // A socket has no remote address if the client has already disconnected.
     if (this.#gate.isClosed || protocols.alpns.length === 0 || remoteAddress === undefined) {
       raw.destroy();
       return;

@@ -10,28 +10,30 @@ import { frame, frameBodyBytesMax, frameKinds } from './frames.ts';
 /** Initial flow-control windows of both sides. */
 const streamWindowBytes = 1_048_576;
 const windowBytes = 4 * 1_048_576;
-/** Bidirectional streams a client has open at most; protocols allow fewer. */
+/**
+ * The largest number of bidirectional streams that a client may have open. Each protocol sets a lower limit.
+ */
 const clientStreamsMax = 128;
 
-/** Ids of one kind are this far apart. */
+/** The distance between two consecutive stream ids of one kind. */
 const idStep = 4;
 
 interface StreamState {
   readonly arrived: ByteQueue;
   /** The buffer contains the end of the peer's data. */
   hasEnd: boolean;
-  /** The peer broke off what it sends. */
+  /** The code with which the peer has reset its side of the stream, or null. */
   resetCode: number | null;
-  /** Nothing is read any more. */
+  /** True once this side has finished or stopped reading the stream. */
   isReadOver: boolean;
-  /** What the peer may still send. */
+  /** How many more bytes the peer may send on the stream. */
   receiveWindow: number;
   /** Bytes read since the last window update to the peer. */
   takenBytes: number;
-  /** What we may still send. */
+  /** How many more bytes we may send on the stream. */
   sendWindow: number;
   isSendOver: boolean;
-  /** The peer reads no more. */
+  /** The code with which the peer has stopped reading the stream, or null. */
   stopCode: number | null;
 }
 
@@ -40,7 +42,7 @@ interface TcpStreamsOptions {
   readonly limits: TransportLimits;
   /** Queues a frame. */
   write(frame: Uint8Array): void;
-  /** Bytes the socket takes now. */
+  /** How many more bytes the socket can take now. */
   room(): number;
 }
 
@@ -146,7 +148,8 @@ export class TcpStreams implements StreamWire {
     this.#receiveWindow -= bytes.length;
     if (this.#receiveWindow < 0) return 'more bytes than the window allows';
     if (stream === null || stream.isReadOver || stream.hasEnd) {
-      // Data that was sent before the peer learned of the reset.
+      // Drop data that the peer sent before it learned of the reset, but credit it to the connection's
+      // window.
       this.#taken(bytes.length);
       return null;
     }
@@ -189,13 +192,17 @@ export class TcpStreams implements StreamWire {
     return this.#add(id);
   }
 
-  /** Handles a frame for an unknown stream: returns a new stream, or null for one that has ended. */
+  /**
+   * Handles a frame for an unknown stream. Returns the new stream, null for a stream that has ended, or a
+   * text that says how the peer broke the protocol.
+   */
   #appeared(id: number): StreamState | null | string {
     if ((id & serverBit) === this.#localBit) return null;
     const kind = id % idStep;
     const next = this.#nextIds.get(kind) ?? kind;
     if (id < next) return this.#skipped.delete(id) ? this.#add(id) : null;
-    // What the peer counts as over may wait here for its reader.
+    // Allow twice the limit, because streams that the peer regards as finished may still wait here for their
+    // reader.
     const max = 2 * this.#openMax(id & serverBit, id & unidirectionalBit);
     if (this.#countOpen(kind) >= max || (id - next) / idStep + this.#skipped.size >= max)
       return 'more streams than allowed';
@@ -247,7 +254,8 @@ export class TcpStreams implements StreamWire {
   }
 
   /**
-   * Counts bytes that do not wait any more, and lets the peer send as many again once they are worth a frame.
+   * Counts bytes that have been read or dropped. Once they make up half of the window, a frame allows the
+   * peer to send as many again.
    */
   #taken(bytes: number): void {
     this.#takenBytes += bytes;

@@ -24,26 +24,26 @@ interface TlsWireOptions {
   /** An IP address, or a name that a proxy looked up. */
   readonly host: string;
   readonly port: number;
-  /** Dials only: where this node listens, for the peer to dial; 0 for nowhere. */
+  /** The port at which the peer can dial this node, or 0 for none. Only dials have it. */
   readonly ownPort?: number;
   readonly limits: TransportLimits;
   readonly timers: TransportTimers;
-  /** Dials only: no connection came about, by the system's error code. */
+  /** Called with the system's error code when no connection could be made. Only dials have it. */
   readonly unreachable?: (code: string, detail?: string) => void;
   /** The connection has ended and its socket is closed. */
   gone(): void;
 }
 
-/** Bytes handed to the socket that the system has not taken yet; streams wait beyond. */
+/** The most bytes that may wait in the socket for the system. Beyond that, data waits in its stream. */
 const socketBufferedBytesMax = 262_144;
 /**
- * Frames without data, such as answers to `ask` and resets, that may wait for a peer. They cannot wait for
- * room as data does.
+ * The largest number of control frames, such as resets and answers to `ask`, that may be queued for a peer.
+ * They need a limit of their own, because they cannot wait for room as data does.
  */
 const controlFramesMax = 4_096;
 /**
- * TLS delivers nothing of a record before its end, and the one with the hello has to arrive within five
- * seconds at the least rate.
+ * TLS records are kept short, because TLS delivers nothing of a record before its end. The record with the
+ * hello has to arrive within five seconds at the minimum transfer rate.
  */
 const recordBytesMax = 2_048;
 const handshakeFailure = 40;
@@ -65,7 +65,7 @@ export class TlsWire implements Wire {
   #controlFrames = 0;
   #heardAt: number;
   #wroteAt: number;
-  /** Bytes read below TLS when it last delivered data. */
+  /** How many bytes the underlying connection had read when TLS last delivered data. */
   #deliveredBytes = 0;
   /** Deadline for sending the close message and receiving the peer's. At most the time-out of a handshake. */
   #lingersUntil = 0;
@@ -107,7 +107,7 @@ export class TlsWire implements Wire {
       this.#peer = peerOf(socket);
       this.#heard();
     });
-    // The deadline of the handshake is set in the first round.
+    // Ask for a first round, which sets the deadline of the handshake.
     events.changed('now');
   }
 
@@ -118,7 +118,7 @@ export class TlsWire implements Wire {
   // t[impl trust.before-bytes]
   admitted(): void {
     const { direction, ownPort = 0 } = this.#options;
-    // The port that the peer dialled from accepts no connections.
+    // Forget the port that the peer dialled from, because it accepts no connections.
     if (direction === 'inbound') this.#port = 0;
     this.#socket.setMaxSendFragment(recordBytesMax);
     if (ownPort > 0) this.#write(frame(frameKinds.port, 0, ownPort));
@@ -138,7 +138,7 @@ export class TlsWire implements Wire {
     return false;
   }
 
-  /** What follows cannot overtake it. */
+  /** Always true over TCP, because a later close message cannot overtake the data that was written. */
   isDelivered(): boolean {
     return true;
   }
@@ -159,8 +159,8 @@ export class TlsWire implements Wire {
     this.pump();
     this.#state = 'ending';
     this.#lingersUntil = timers.monotonicMs() + limits.handshakeTimeoutMs;
-    // What the peer still sends is read and dropped: unread, it would make the system withdraw our last
-    // words.
+    // Read and drop whatever the peer still sends. With unread data, the system would reset the connection
+    // and discard our close message.
     this.#socket.resume();
     this.#socket.end();
   }
@@ -247,8 +247,8 @@ export class TlsWire implements Wire {
     }
     this.#heard();
     // t[impl idle.slow-reader]
-    // On a slow line the peer's request for a sign of life waits behind its data, for longer than its idle
-    // time-out.
+    // Send a sign of life unasked. On a slow line the peer's request for one waits behind its data for longer
+    // than its idle time-out.
     const isMute = this.#heardAt - this.#wroteAt >= this.#options.limits.keepAliveMs;
     if (isMute && this.#out.length === 0) this.#write(frame(frameKinds.alive, 0));
   }
@@ -268,12 +268,15 @@ export class TlsWire implements Wire {
       case frameKinds.close:
         return this.#closedByPeer(body);
       default:
-        // A sign of life, or a word of a later version.
+        // Ignore `alive`, which is only a sign of life, and unknown frames of a later release.
         return null;
     }
   }
 
-  /** A dial over TCP leaves from any port: the peer says at which one it can be dialled. */
+  /**
+   * Handles the frame in which the peer names its listening port. A TCP dial leaves from a random port, so
+   * the connection itself does not show it.
+   */
   #listensAt(body: Buffer): string | null {
     const port = body.length < 4 ? 0 : body.readUInt32BE(0);
     if (port === 0 || port > 65_535) return 'a port that is none';
@@ -309,7 +312,7 @@ export class TlsWire implements Wire {
 }
 
 // t[impl tls.no-resumption]
-/** Who the peer is, as TLS proved it. */
+/** Returns the agreed protocol, and the peer's key as the TLS handshake proved it. */
 function peerOf(socket: TLSSocket): WirePeer {
   const alpn = socket.alpnProtocol || '';
   if (alpn === '') return { alpn, key: { ok: false, reason: 'no protocol was named (ALPN)' } };
@@ -323,7 +326,10 @@ const ownAlerts: { readonly [code: string]: number } = {
   ERR_SSL_NO_APPLICATION_PROTOCOL: 120,
 };
 
-/** OpenSSL names the alert in its message when the peer sent one, and its own reason otherwise. */
+/**
+ * Describes the close after a TLS error. OpenSSL's message names the alert if the peer sent one, and gives
+ * OpenSSL's own reason otherwise.
+ */
 function tlsEnd(error: Error, code: string): LinkClosed {
   const alert = /SSL alert number (\d+)/.exec(error.message)?.[1] ?? ownAlerts[code];
   if (alert !== undefined) {
