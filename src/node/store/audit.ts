@@ -11,7 +11,7 @@ import { type Writes, write } from './write-needs.ts';
 type AuditColumns = Omit<AuditEntry, 'actor'> & { readonly sequence: number; readonly actor_json: string };
 
 export interface AuditTable extends Pick<GroveStore, 'audit'>, Writes<'appendAudit'> {
-  /** Part of a transaction. */
+  /** Appends an entry as part of the caller's transaction. */
   append(entry: AuditEntry): void;
 }
 

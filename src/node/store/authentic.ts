@@ -1,10 +1,10 @@
-/** Whether stored payloads are what their leader signed: a damaged disk may return anything. */
+/** Checks that stored payloads are what their leader signed, because a damaged disk may return anything. */
 import { signatureDomains, signedBytes } from '../protocol/index.ts';
 
-/** As `Signer.verify`. */
+/** Verifies a signature, like `Signer.verify`. */
 export type VerifySignature = (signature: string, message: Uint8Array, publicKey: string) => boolean;
 
-/** Whether the bytes of a column are those that the leader signed. True without a leader's key. */
+/** Whether the bytes of a column are those that the leader signed. True if the leader's key is unknown. */
 export type Authentic = (canonical: Uint8Array, signature: string, leaderKey: string | null) => boolean;
 
 // g[impl store.authentic]

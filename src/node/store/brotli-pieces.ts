@@ -3,11 +3,11 @@
  * compresses only the pieces that changed. Any Brotli decoder reads the stream, and it needs no other row.
  *
  * At quality 1, Brotli encodes its input without a dictionary and without regard to what came before, and a
- * flush ends it at a whole byte. Such output can follow any other once its four bits of header are gone.
- * Shifting it would break its byte boundaries, so those bits become the end of a meta-block of our own, which
- * holds the first byte of the piece.
+ * flush ends the output at a whole byte. Such output can follow any other once its four header bits are gone.
+ * Shifting the output by four bits would break its byte boundaries. So those bits become the end of a
+ * meta-block of our own, which holds the first byte of the piece.
  *
- * What must always hold: a piece means the same wherever it stands.
+ * What must always hold: a piece decodes to the same bytes at any position in a stream.
  */
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { assert } from '../protocol/index.ts';
@@ -17,22 +17,30 @@ interface Piece {
   readonly packed: Buffer;
 }
 
-/** Longer pieces compress no better. */
+/** The largest piece, in bytes. Longer pieces would compress no better. */
 const pieceBytesMax = 65_536;
-/** Shorter pieces are not kept, so that they merge with a neighbour that changes. */
+/**
+ * A piece shorter than this is not reused in the next version, so that it merges with a neighbour that
+ * changes.
+ */
 const pieceBytesMin = pieceBytesMax / 8;
 /**
- * Pieces are padded, so that most changes move no other piece. SQLite then writes only the changed pages of a
- * row that it replaces.
+ * Compressed pieces are padded to a multiple of this size, so that most changes move no other piece. SQLite
+ * then writes only the changed pages of a row that it replaces.
  */
 const granuleBytes = 512;
-/** A meta-block of no metadata, and the last meta-block (9.2). */
+/**
+ * The padding is an empty metadata block, and the ending is an empty last meta-block (RFC 7932, section 9.2).
+ */
 const [padding, ending] = [0x06, Buffer.of(0x03)];
 
 /** The pieces of the version that was compressed last. */
 let latest: readonly Piece[] = [];
 
-/** The stream in parts. `windowBits` is from 18 to 24. The bytes must never change. */
+/**
+ * Compresses the bytes, and returns the Brotli stream in parts. `windowBits` is from 18 to 24. The caller
+ * must never change the bytes, because the next call compares with them.
+ */
 export function brotliPieces({ buffer, byteOffset, length }: Uint8Array, windowBits: number): Buffer[] {
   const bytes = Buffer.from(buffer, byteOffset, length);
   const pieces: Piece[] = [];
@@ -51,7 +59,10 @@ export function brotliPieces({ buffer, byteOffset, length }: Uint8Array, windowB
   return [headerOf(windowBits), ...latest.map(({ packed }) => packed), ending];
 }
 
-/** Looks only near `expected`, so that a version in which everything changed is searched once. */
+/**
+ * Finds an earlier piece in the new bytes, or returns -1. It searches only near `expected`, so that a version
+ * in which everything changed is scanned only once.
+ */
 function offsetOf(text: Buffer, searched: Buffer, expected: number): number {
   if (text.equals(searched.subarray(expected, expected + text.length))) return expected;
   return searched.indexOf(text, Math.max(0, expected - 2 * pieceBytesMax));
@@ -73,21 +84,25 @@ function pieceOf(text: Buffer): Piece {
   rest[0] = rest.readUInt8(0) & 0xf0;
   packed.set(first);
   packed.set(rest, first.length);
-  // The history depends on an encoder that comes with Node, so each piece is read back in two places.
+  // The stored history relies on how Node's encoder behaves, so check that each piece decodes correctly at
+  // two different positions.
   const twice = brotliDecompressSync(Buffer.concat([headerOf(22), packed, packed, ending]));
   assert(twice.equals(Buffer.concat([text, text])), 'a compressed piece stands alone');
   return { text, packed };
 }
 
-/** The size of the window (9.1), and a meta-block of no metadata, which ends at a whole byte. */
+/**
+ * The header of the stream: the size of the window (RFC 7932, section 9.1), and an empty metadata block,
+ * which ends at a whole byte.
+ */
 function headerOf(windowBits: number): Buffer {
   return Buffer.of((padding << 4) | ((windowBits - 17) << 1) | 1, 0);
 }
 
 /**
- * The first 72 bits of a meta-block of 76 that holds one byte (9.2). It has 33 bits of defaults, and three
- * prefix codes of one symbol each (3.4): the byte, the command 395, and a distance. That command inserts one
- * byte, and has seven extra bits for a copy that never happens.
+ * Builds the first 72 of the 76 bits of a meta-block that holds one byte (RFC 7932, section 9.2). The block
+ * has 33 bits of defaults, and three prefix codes of one symbol each (section 3.4): the byte, the command
+ * 395, and a distance. That command inserts one byte, and has seven extra bits for a copy that never happens.
  */
 function literalBlock(byte: number): Buffer {
   const code = (symbol: number, atBit: number) => BigInt((symbol << 4) | 1) << BigInt(atBit);

@@ -14,7 +14,10 @@ import type { GroveTables } from './grove-tables.ts';
 import type { CurrentVersion } from './membership.ts';
 
 // g[impl store.one-transaction]
-/** `flushed`: the commit is on the disk when the function returns. Otherwise the caller flushes later. */
+/**
+ * Stores a payload in one transaction. With `flushed`, the commit is on the disk when the function returns.
+ * Otherwise the caller flushes it later.
+ */
 export function writePayload(
   connection: SqlConnection,
   tables: GroveTables,
@@ -69,13 +72,15 @@ export function writePayload(
   tables.listed.members = commit.members;
 }
 
-/** Null for a damaged payload. */
+/** Reads a payload from the history. Returns null if it is missing or damaged. */
 function storedView(tables: GroveTables, seq: number): Payload | null {
   const stored = tables.history.payloadAt(seq);
   return stored && payloadView(stored.signed.payload);
 }
 
-/** Part of a transaction. */
+/**
+ * Brings the tables of params and facts up to date with version `seq`, as part of the caller's transaction.
+ */
 export function followParams(tables: GroveTables, { params, facts }: FollowedRows, seq: number): void {
   const ofParams = tables.params.project(params, seq);
   const ofFacts = facts === undefined ? [] : tables.facts.project(facts, seq);
@@ -97,7 +102,10 @@ export function projectParams(
   }
 }
 
-/** What stands in the tables for the members is written again only when they changed. */
+/**
+ * Updates the tables that depend on the list of members. Most of them are written only when the list has
+ * changed.
+ */
 function followMembers(tables: GroveTables, commit: PayloadCommit): void {
   const { members, removedFingerprints, version, revokesUs, exposures } = commit;
   const { groupExposures = [], roleExposures = [] } = commit;
@@ -110,7 +118,8 @@ function followMembers(tables: GroveTables, commit: PayloadCommit): void {
     seq: version.seq,
     exposures,
   });
-  // A removed node goes on asking those it knew, where the leader can change.
+  // A node that is itself removed keeps the labels of its peers, because it goes on asking them in a grove
+  // whose leader can change.
   tables.peers.followPayload(members, revokesUs ? [] : removedFingerprints);
   tables.reports.forget(removedFingerprints);
   tables.leadingKeys.forgetDestroyed(removedFingerprints);
@@ -122,7 +131,7 @@ function isSameList(some: readonly Member[] | null, others: readonly Member[]): 
   return some.every(({ fp, label }, index) => fp === others[index]?.fp && label === others[index]?.label);
 }
 
-/** Ends the membership. What belonged to the grove goes; the floor, the events and the audit log stay. */
+/** Ends the membership, and deletes the grove's data. The floor, the events and the audit log stay. */
 // g[impl store.leave]
 export function leave(connection: SqlConnection, tables: GroveTables, floor: GroveFloor): void {
   connection.write(() => {
@@ -131,7 +140,10 @@ export function leave(connection: SqlConnection, tables: GroveTables, floor: Gro
   });
 }
 
-/** The tables that end with the membership, beside those that clear a cache of their own. */
+/**
+ * The tables that are emptied when the membership ends. Tables with a cache are not listed, because they have
+ * their own `clear`.
+ */
 const plainTables = [
   'grove_messages',
   'grove_former_members',

@@ -23,7 +23,7 @@ export async function withDatabaseCopy<Result>(
   directory: string,
   use: (scratch: string) => Promise<Result>,
 ): Promise<Result | null> {
-  // SQLite would create a missing database.
+  // Check that the database exists, because SQLite would create a missing one.
   if (!existsSync(join(directory, databaseName))) return null;
   loadStore();
   inDataDirectory(directory, databaseFiles, () => refuseStaleLog(directory));
@@ -44,8 +44,8 @@ function openSource(directory: string): SqlConnection {
 }
 
 /**
- * Loads SQLite and the migrations, which otherwise happens at their first use, before root takes the rights
- * of another user.
+ * Loads SQLite and the migrations now, and not at their first use. Root calls this before it takes on the
+ * rights of another user.
  */
 export function loadStore(): void {
   shippedMigrations();
@@ -59,7 +59,8 @@ export function loadStore(): void {
  */
 export function findDamage(directory: string): string | null {
   const path = join(directory, databaseName);
-  // SQLite would create a missing database, and delete the log of an empty one.
+  // Look at the file before SQLite does, which would create a missing database and delete the log of an empty
+  // one.
   const size = statSync(path, { throwIfNoEntry: false })?.size;
   if (!size) return `${path} is ${size === 0 ? 'empty' : 'gone'}`;
   dropPageCache([path, join(directory, logName)]);
@@ -75,7 +76,10 @@ export function findDamage(directory: string): string | null {
   }
 }
 
-/** Refuses a damaged copy, in the name of the original at `path`. */
+/**
+ * Checks a fresh copy, and makes it a single file. If the copy is damaged, the error names the original at
+ * `path`.
+ */
 function finishCopy(copyPath: string, path: string): void {
   using copy = new SqlConnection({ path: copyPath });
   try {

@@ -7,7 +7,7 @@ import { StoreError, withRereads } from './store-error.ts';
 const rowsMax = 1_000;
 
 export interface DamageReport {
-  /** The rows that can be read, in order. */
+  /** Converts each row with `read`, in order. A damaged row is reported and left out. */
   readable<Row, Result>(
     table: string,
     rows: readonly Row[],
@@ -33,7 +33,8 @@ export function damageReport(warn: StoreLog | undefined): DamageReport {
       rows.flatMap((row) => {
         try {
           const result = withRereads(() => read(row));
-          // A repair, or the payload from a member, may have replaced it.
+          // A row that was damaged may be readable again, after a repair or after a member has sent the
+          // payload.
           found.get(table)?.delete(keyOf(row));
           return [result];
         } catch (error) {

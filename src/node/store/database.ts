@@ -1,6 +1,6 @@
 /**
- * One SQLite connection: opened with the pragmas the store relies on, its errors wrapped. The only file that
- * runs SQL.
+ * One SQLite connection, opened with the pragmas that the store relies on. It wraps SQLite's errors, and all
+ * SQL of the store runs through it.
  */
 import { chmodSync } from 'node:fs';
 import type SqliteDatabase from 'better-sqlite3';
@@ -30,13 +30,13 @@ export interface SqlConnectionOptions {
   readonly path: string;
   /** Default: `normal`. */
   readonly durability?: Durability;
-  /** In memory only: what another connection's `image` gave. */
+  /** The initial content of a database in memory, as another connection's `image` returned it. */
   readonly image?: Uint8Array | undefined;
   /** Writes that would make the file larger fail as `disk_full`. */
   readonly databaseBytesMax?: number | undefined;
-  /** Of a new database in memory. Default: `memoryPageBytes`. */
+  /** The page size of a new database in memory. Default: `memoryPageBytes`. */
   readonly pageBytes?: number;
-  /** Neither the file nor its log is changed. */
+  /** Opens the database so that neither the file nor its log is changed. */
   readonly isReadOnly?: boolean;
   /** The log's index is in memory and needs no file. No other connection can open the database then. */
   readonly isExclusive?: boolean;
@@ -50,9 +50,9 @@ export class SqlConnection {
   readonly #database: SqliteDatabase.Database;
   readonly #transaction: SqliteDatabase.Transaction<(body: () => unknown) => unknown>;
   readonly #durability: Durability;
-  /** How transactions are flushed now. */
+  /** The current value of SQLite's `synchronous` pragma, or null before it is first set. */
   #flushed: Durability | null = null;
-  /** Since the log was last rewound. */
+  /** The number of durable transactions since the log was last rewound. */
   #durableWrites = 0;
   #rewindFailed: ((error: StoreError) => void) | null = null;
   #beforeDurable: (() => void) | null = null;
@@ -61,7 +61,7 @@ export class SqlConnection {
     this.path = options.path;
     this.#durability = options.durability ?? 'normal';
     const { image } = options;
-    // A view is enough: SQLite makes its own copy.
+    // A view of the image is enough, because SQLite makes its own copy.
     const content =
       image === undefined ? this.path : Buffer.from(image.buffer, image.byteOffset, image.length);
     const settings = { timeout: busyTimeoutMs, readonly: options.isReadOnly ?? false };
@@ -74,14 +74,15 @@ export class SqlConnection {
       if (this.path !== ':memory:') wrapErrors(this.path, () => chmodSync(this.path, 0o600));
       // No other connection can open a database in memory, so no transaction needs to take a lock.
       if (this.path === ':memory:' || options.isExclusive) this.pragma('locking_mode = exclusive');
-      // In memory there may be thousands, most of whose tables hold a few rows.
+      // Use small pages in memory, because a process may hold thousands of such databases, and most of their
+      // tables have only a few rows.
       if (this.path === ':memory:') this.pragma(`page_size = ${options.pageBytes ?? memoryPageBytes}`);
       // In write-ahead mode SQLite's default does not flush every commit: a power failure could take back a
       // sequence number that was already announced.
       this.#flushAs(this.#durability);
       if (this.path !== ':memory:') {
         this.pragma(`cache_size = -${cacheKibibytes}`);
-        // On macOS fsync leaves data in the cache of the disk. Other systems ignore these two.
+        // On macOS, fsync alone leaves data in the cache of the disk. Other systems ignore these two pragmas.
         this.pragma('fullfsync = on');
         this.pragma('checkpoint_fullfsync = on');
       }
@@ -98,9 +99,7 @@ export class SqlConnection {
     }
   }
 
-  /**
-   * Switches the file to write-ahead logging; it stays so. Fails where the file system cannot share memory.
-   */
+  /** Switches the file to write-ahead logging for good. Fails on a file system that cannot share memory. */
   useWriteAheadLog(): void {
     const mode = this.pragma('journal_mode = wal');
     if (mode === 'wal' || mode === 'memory') return;
@@ -113,11 +112,12 @@ export class SqlConnection {
 
   /** The content of the whole database file. */
   image(): Uint8Array {
-    // `serialize` calls every failure "Out of memory". This reads the header and the schema first, and fails
-    // with the cause.
+    // `serialize` reports every failure as "Out of memory". This pragma reads the header and the schema
+    // first, and so fails with the real cause.
     this.pragma('page_count');
     const image = wrapErrors(this.path, () => this.#database.serialize());
-    // What reads and writes the file: 2 is write-ahead logging, which memory does not have.
+    // Bytes 18 and 19 of the header are 2 for write-ahead logging, which a database in memory cannot use. Set
+    // them to the rollback journal.
     image[18] = 1;
     image[19] = 1;
     return image;
@@ -128,7 +128,8 @@ export class SqlConnection {
    * meanwhile.
    */
   async copyTo(path: string): Promise<void> {
-    // All pages in one step: a write of another process between two steps would begin the copy anew.
+    // Copy all pages in one step, because a write of another process between two steps would restart the
+    // copy.
     const progress = () => pagesMax;
     await this.#database.backup(path, { progress }).catch((error: unknown) => {
       throw toStoreError(error, this.path);
@@ -141,8 +142,8 @@ export class SqlConnection {
   }
 
   /**
-   * Reads every page. Throws `corrupt` for a damaged database, and for an empty one, which is valid to
-   * SQLite; `io` when a read fails.
+   * Reads every page. Throws `io` when a read fails, and `corrupt` for a damaged database. An empty database
+   * counts as damaged, although SQLite regards it as valid.
    */
   checkPages(): void {
     const found = this.pragma('user_version') === 0 ? 'it is empty' : this.pragma('integrity_check(1)');
@@ -179,13 +180,19 @@ export class SqlConnection {
     return this.#run(body);
   }
 
-  /** As `write`, but what it wrote survives a killed process only, until the log is flushed. */
+  /**
+   * Like `write`, but does not wait for the disk. The transaction survives a killed process at once, and a
+   * power failure only after the log has been flushed.
+   */
   writeUnflushed<Result>(body: () => Result): Result {
     this.#flushAs('normal');
     return this.#run(body);
   }
 
-  /** The same connection for what may be lost at a power failure. */
+  /**
+   * Returns a view of this connection whose writes do not wait for the disk, for data that may be lost in a
+   * power failure.
+   */
   relaxed(): Writer {
     return {
       path: this.path,
@@ -196,7 +203,8 @@ export class SqlConnection {
         try {
           return this.writeUnflushed(body);
         } finally {
-          // Flushing now delays no request. Otherwise the leader's next publish would have to flush first.
+          // Switch back to full durability now, when that delays no request. Otherwise the leader's next
+          // publish would have to do it first.
           if (before === 'full') this.#flushAs(before);
         }
       },
@@ -219,7 +227,7 @@ export class SqlConnection {
     );
   }
 
-  /** Idempotent. */
+  /** Closes the connection. Idempotent. */
   close(): void {
     wrapErrors(this.path, () => this.#database.close());
   }
@@ -257,7 +265,10 @@ export class SqlConnection {
     this.#flushAs(this.#durability);
   }
 
-  /** It is decided where a transaction begins, and stays until another one needs it otherwise. */
+  /**
+   * Sets whether commits wait for the disk. The mode can change only between transactions, and stays until a
+   * later one needs the other mode.
+   */
   #flushAs(durability: Durability): void {
     if (this.#flushed === durability || this.#database.inTransaction || this.path === ':memory:') return;
     wrapErrors(this.path, () => this.#database.exec(`PRAGMA synchronous = ${durability}`));
@@ -299,7 +310,7 @@ export class Statement<Row> {
     return wrapErrors(this.#path, () => this.#statement.get(...parameters));
   }
 
-  /** Returns how many rows it changed. */
+  /** Runs the statement, and returns how many rows it changed. */
   run(...parameters: readonly SqlParameter[]): number {
     this.#beforeChange();
     return wrapErrors(this.#path, () => this.#statement.run(...parameters).changes);
@@ -310,10 +321,10 @@ export class Statement<Row> {
 export type Writer = Pick<SqlConnection, 'path' | 'prepare' | 'write'>;
 
 // g[impl store.relaxed]
-/** Two connections to one database: durable writes wait for the disk, relaxed writes do not. */
+/** Two ways to write to one database: durable writes wait for the disk, and relaxed writes do not. */
 export interface Connections {
   /** For data that must survive a power failure once the node has acknowledged it. */
   readonly durable: SqlConnection;
-  /** For what may be lost at a power failure: no flush per batch. */
+  /** For data that may be lost in a power failure. Its transactions do not wait for a flush. */
   readonly relaxed: Writer;
 }

@@ -1,4 +1,4 @@
-/** How ids, keys, signatures and payloads are laid out in columns, and back. */
+/** Converts ids, keys, signatures and payloads to the values of database columns, and back. */
 import { hash } from 'node:crypto';
 import { brotliDecompressSync } from 'node:zlib';
 import { orElse } from '../../support/files/index.ts';
@@ -16,22 +16,24 @@ import type { JsonObject, SignedPayload } from '../protocol/types.ts';
 import { brotliPieces } from './brotli-pieces.ts';
 import { StoreError } from './store-error.ts';
 
-/** How the bytes of a payload in force, or of history, lie in their column. */
+/**
+ * How the bytes of a payload are encoded in their column, both for the payload in force and in the history.
+ */
 export interface PayloadCells {
   put(canonical: Uint8Array): { readonly cell: Uint8Array; readonly hash: string };
-  /** `parsed` spares parsing them, where somebody has. */
+  /** Decodes a cell. If the result has `parsed`, the reader need not parse the bytes again. */
   get(cell: Uint8Array): {
     readonly canonical: Uint8Array;
     readonly hash: string;
     readonly parsed?: JsonObject;
   };
-  /** A condition on the column `payload`. A cell that fails it has no trial. */
+  /** An SQL condition on the column `payload`. If it is false, the payload in the cell has no trial. */
   readonly mayHaveTrialSql: string;
 }
 
 /**
- * Canonical JSON escapes the quotes inside a value, so these bytes can only end a key. A leading quote would
- * make the search four times slower.
+ * The bytes by which a payload with a trial is recognised. Canonical JSON escapes the quotes inside a value,
+ * so they can only end a key. A leading quote would make the search four times slower.
  */
 const trialMark = 'trial":';
 
@@ -54,14 +56,14 @@ export const plainCells: PayloadCells = {
     const canonical = cell[0] === brotliMark ? decompressed(cell) : cell;
     return {
       canonical,
-      // A search through the history needs only the bytes.
+      // The hash is computed on demand, because a search through the history needs only the bytes.
       get hash() {
         return nativePayloadHash(canonical);
       },
     };
   },
-  // A plain cell begins with a brace. A Brotli stream with a window of 23 bits begins with a byte that ends
-  // in `D` (RFC 7932, 9.1).
+  // A plain cell begins with a brace, and is searched for the mark. A compressed cell without a trial has a
+  // Brotli window of 23 bits, so its stream begins with a byte that ends in hex `D` (RFC 7932, section 9.1).
   mayHaveTrialSql: `CASE WHEN substr(payload, 1, 1) = x'7b' THEN instr(payload, CAST('${trialMark}' AS BLOB))
     ELSE hex(substr(payload, 1, 2)) NOT LIKE '01_D' END`,
 };
@@ -70,7 +72,8 @@ export const plainCells: PayloadCells = {
 const brotliMark = 1;
 
 function compressed(canonical: Uint8Array): Uint8Array {
-  // Both windows are larger than a piece, so the choice is free to mark a version without a trial.
+  // The size of the window records whether the version has a trial. Both sizes are larger than a piece, so
+  // the choice costs nothing.
   const stream = brotliPieces(canonical, hasTrialMark(canonical) ? 22 : 23);
   return Buffer.concat([Uint8Array.of(brotliMark), ...stream]);
 }
@@ -102,7 +105,7 @@ export function bytesToUuid(bytes: Uint8Array): string {
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');
 }
 
-/** `length` in bytes. */
+/** Converts hex digits to bytes, and asserts that there are exactly `length` bytes. */
 export function hexToBytes(hex: string, length: number): Uint8Array {
   assert(isHex(hex, length), `not ${length} bytes in lowercase hex: ${hex}`);
   return Buffer.from(hex, 'hex');
@@ -118,8 +121,8 @@ export function nativePayloadHash(canonical: Uint8Array): string {
 }
 
 /**
- * The canonical bytes as JSON. It was read strictly before it was stored, so damage is the only way this
- * fails.
+ * Parses the canonical bytes of a stored payload. They were parsed strictly before they were stored, so this
+ * can fail only because of damage.
  */
 export function parsePayload(canonical: Uint8Array, path: string): JsonObject {
   return parseJson<JsonObject>(
@@ -145,8 +148,8 @@ export function damagedRow(path: string, cause: unknown): StoreError {
 }
 
 /**
- * For parked payloads and proofs of a fork: the parsed payload as JSON. Their canonical form is made anew
- * when they are verified.
+ * Encodes a parked payload or the proof of a fork. The payload is stored as plain JSON, and its canonical
+ * form is computed again when it is verified.
  */
 export function signedToColumns(signed: SignedPayload): { [column in keyof SignedColumns]: Uint8Array } {
   return {

@@ -10,7 +10,7 @@ import { floorsMax } from './limits.ts';
 export interface FloorsTable extends Pick<GroveStore, 'floor'> {
   /** Stores a floor. A higher floor that is already stored stays. */
   keep(floor: GroveFloor): void;
-  /** Of the newest grove. */
+  /** The floor of the grove that was added last, or null if there is none. */
   last(): GroveFloor | null;
 }
 

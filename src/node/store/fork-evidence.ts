@@ -29,7 +29,10 @@ export function forkEvidenceTable(connection: SqlConnection, damage: DamageRepor
        (SELECT sequence FROM grove_fork_evidence ORDER BY sequence DESC LIMIT -1 OFFSET ${forkEvidenceMax})`,
   );
 
-  /** By hash. Every status asks for the evidence, and reading one large payload strictly takes 20 ms. */
+  /**
+   * The parsed payloads, by hash. They are cached because every status request reads the evidence, and
+   * parsing one large payload strictly takes 20 ms.
+   */
   const parsed = new Map<string, SignedPayload>();
 
   return {

@@ -8,13 +8,16 @@ import type { Exposure } from '../protocol/index.ts';
 import type { SqlConnection } from './database.ts';
 import { formerMembersMax } from './limits.ts';
 
-/** A longer record is not stored, and then no secret can be ruled out for that member. */
+/**
+ * The longest record of the secrets that a removed member could read. A longer one is not stored, and then no
+ * secret can be ruled out for that member.
+ */
 const exposureCharactersMax = 4_096;
-/** Twice the members of a full grove. */
+/** How many records of former readers are kept: twice the members of a full grove. */
 const formerReadersMax = 4_096;
 
 export interface FormerMembersTable extends Pick<GroveStore, 'formerMembers' | 'exposures'> {
-  /** Remembers those a payload removed, forgets those it lists (again). */
+  /** Remembers the members that a payload removed, and forgets former members that it lists again. */
   update(change: {
     removed: readonly string[];
     members: readonly string[];

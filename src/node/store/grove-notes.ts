@@ -8,7 +8,7 @@ import type { SqlConnection } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { type Writes, write } from './write-needs.ts';
 
-/** Enough to replace every machine of a full grove thirty times. */
+/** How many former labels are kept: enough to replace every machine of a full grove thirty times. */
 const formerLabelsMax = 65_536;
 
 type NoteRow = { readonly name: string; readonly json: string };
@@ -16,7 +16,7 @@ type NoteRow = { readonly name: string; readonly json: string };
 export interface NotesTable
   extends Omit<NotesStore, 'keepNotes' | 'chooseLabel'>,
     Writes<'keepNotes' | 'chooseLabel'> {
-  /** These three are parts of the caller's transaction. */
+  /** This method and the next two run as part of the caller's transaction. */
   put(notes: NoteChanges): void;
   putLabels(labels: readonly string[]): void;
   clearLabels(): void;
@@ -42,7 +42,10 @@ export function notesTable(connection: SqlConnection, damage: DamageReport): Not
   const pruneChosen = connection.prepare(
     `DELETE FROM grove_chosen_labels WHERE id <= (SELECT max(id) FROM grove_chosen_labels) - ${formerLabelsMax}`,
   );
-  /** Until that is known, each read takes all rows, so that the damage report has those of every feature. */
+  /**
+   * Whether all notes are known to be readable. Until then each read takes all rows, so that the damage
+   * report covers the notes of every feature.
+   */
   let areAllReadable = false;
   const put = (notes: NoteChanges) => {
     for (const [name, { json }] of Object.entries(notes)) replace.run(name, json);

@@ -20,11 +20,11 @@ import { messagesTable } from './version-messages.ts';
 
 /** The tables of another layer that change with the version. Each call is part of a transaction. */
 export interface VersionFollower {
-  /** These values of the node have changed with version `seq`. */
+  /** Called with the names of the node's values that changed in version `seq`. */
   markChanged(names: readonly string[], seq: number): void;
-  /** `isFirst`: the node had no version of this grove. */
+  /** Called for each committed version. `isFirst` means that the node had no version of this grove before. */
   keep(commit: PayloadCommit, isFirst: boolean): void;
-  /** The membership ends. */
+  /** Called when the membership ends. */
   clear(): void;
 }
 
@@ -52,7 +52,10 @@ export function createTables({ durable, relaxed }: Connections, reading: History
     replaced: replacedTable(durable, damage),
     floors: floorsTable(durable),
     audit: auditTable(durable, damage),
-    /** The members the tables follow since the last commit of this process; null when not known. */
+    /**
+     * The list of members for which the tables were last updated. It is null until this process commits a
+     * version.
+     */
     listed: { members: null as readonly Member[] | null },
   };
 }

@@ -52,11 +52,14 @@ export interface HistoryTable
     GroveStore,
     'history' | 'historyHeads' | 'payloadAt' | 'mayHaveTrial' | 'setAside' | 'setAsideHeads' | 'setAsideAt'
   > {
-  /** `cell` and `signature` are the commit's payload and signature as the columns take them. */
+  /**
+   * Adds a committed version to the history. `cell` and `signature` are its payload and signature, encoded
+   * for their columns.
+   */
   keep(commit: PayloadCommit, cell: Uint8Array, signature: Uint8Array): void;
   /**
-   * Called when another leader's terms begin with payload `untilSeq`. They build on payload `sharedUpTo`, and
-   * stored payloads after it are set aside.
+   * Ends the current term, when another leader's term begins with payload `untilSeq`. The new term builds on
+   * payload `sharedUpTo`, so stored payloads after that one are set aside.
    */
   endTerm(sharedUpTo: number, untilSeq: number): void;
   /** Sets aside a payload that a member handed over, or moves it there from the history. */
@@ -69,8 +72,8 @@ export interface HistoryTable
   /** Deletes all versions from this number on, and inserts this version. */
   replaceFrom(commit: PayloadCommit, cell: Uint8Array): void;
   /**
-   * Prunes beyond the bounds while `isNeeded`. The newest version and the daily ones stay. Call `recount`
-   * afterwards.
+   * Deletes the oldest versions for as long as `isNeeded` is true, even within the usual limits. The newest
+   * version and the daily ones stay. Call `recount` afterwards.
    */
   retireWhile(isNeeded: () => boolean, at: string): void;
   /** Called after a rollback, which makes the cached number of rows stale. */
@@ -81,7 +84,7 @@ export interface HistoryTable
 export interface HistoryReading {
   readonly cells: PayloadCells;
   readonly isAuthentic: Authentic;
-  /** Versions with a wrong hash or signature are skipped. */
+  /** Receives the versions that are skipped because their hash or signature is wrong. */
   readonly damage: DamageReport;
 }
 
@@ -127,7 +130,10 @@ export function historyTable(
     return storedVersion(row, reading, connection.path, signedBy(row.seq));
   }
 
-  /** A damaged page of one payload fails the whole statement, so the rows are then read one by one. */
+  /**
+   * Reads the rows before `beforeSeq`. One damaged page fails the whole statement, so in that case the rows
+   * are read one by one.
+   */
   function rowsBefore<Row>(statement: Statement<Row>, beforeSeq: number, limit: number): Row[] {
     try {
       return statement.all(beforeSeq, limit);
@@ -143,7 +149,8 @@ export function historyTable(
   }
 
   /**
-   * Continues behind damaged versions, so that a damaged version does not look like the end of the history.
+   * Reads up to `limit` versions before `beforeSeq`. It continues past damaged ones, so that they do not look
+   * like the end of the history.
    */
   function readBefore(beforeSeq: number, limit: number): StoredVersion[] {
     const found: StoredVersion[] = [];
@@ -173,7 +180,7 @@ export function historyTable(
   }
 
   function readAt<Read>(seq: number, readRow: (row: VersionColumns) => Read): Read | null {
-    // Reading is part of it: the page of the row may be damaged.
+    // Run the query inside the damage check too, because the row's page may be damaged.
     const read = () => {
       const row = selectOne.get(seq);
       return row === undefined ? null : readRow(row);
@@ -270,7 +277,7 @@ function formerLeadersTable(connection: SqlConnection) {
   const insert = connection.prepare('INSERT INTO grove_former_leaders (until_seq, leader_key) VALUES (?, ?)');
 
   return {
-    /** Null: the leader in force. */
+    /** The key of the former leader that signed version `seq`, or null if the current leader signed it. */
     keyAt: (seq: number) => {
       const row = select.get(seq);
       return row === undefined ? null : bytesToHex(row.leader_key);
@@ -288,7 +295,10 @@ interface SetAsideColumns extends VersionColumns {
   readonly until_seq: number;
 }
 
-/** `grove_set_aside`: payloads that were in force here, and that the grove went on without. */
+/**
+ * `grove_set_aside`: payloads that were once in force on this node, but that the grove's history has since
+ * left out.
+ */
 function setAsideTable(connection: SqlConnection, reading: HistoryReading) {
   const { cells, damage } = reading;
   const selectWhere = (condition: string) =>
@@ -306,7 +316,8 @@ function setAsideTable(connection: SqlConnection, reading: HistoryReading) {
     `INSERT INTO grove_set_aside (seq, hash, payload, signature, leader_key, received_at, until_seq)
      VALUES (@seq, @hash, @payload, @signature, @leaderKey, @received_at, @untilSeq) ON CONFLICT (hash) DO NOTHING`,
   );
-  // The first one of each day stays here too: a stolen key can have the whole history set aside.
+  // Pruning spares the first version of each day, as in the history, because a stolen key can cause the whole
+  // history to be set aside.
   const prune = connection.prepare(
     `DELETE FROM grove_set_aside WHERE sequence IN
        (SELECT sequence FROM
@@ -335,7 +346,7 @@ function setAsideTable(connection: SqlConnection, reading: HistoryReading) {
     find: (name: number | string) =>
       readable(typeof name === 'number' ? selectBySeq.all(name) : selectByHash.all({ hash: name }))[0] ??
       null,
-    /** `rows` are the newest first. */
+    /** Sets versions aside. `rows` must be sorted newest first. */
     keep: (rows: readonly (VersionColumns & { readonly leaderKey: string | null })[], untilSeq: number) => {
       let largestBytes = 0;
       for (const row of rows.toReversed()) {
@@ -366,8 +377,8 @@ interface Kept {
 
 // g[impl store.history-bound] g[impl recovery.daily-versions]
 /**
- * Counts what is kept instead of looking at it: reading the history with each commit costs more than the
- * commit.
+ * Keeps the history within its limits. It keeps running totals, because reading the history at each commit
+ * would cost more than the commit itself.
  */
 function historyPruner(connection: SqlConnection) {
   const total = connection.prepare<{ readonly versions: number; readonly bytes: number | null }>(
@@ -378,9 +389,15 @@ function historyPruner(connection: SqlConnection) {
   );
   const drop = connection.prepare('DELETE FROM grove_versions WHERE seq = ?');
 
-  /** `versions` and `bytes` count the recent rows, which come after `retiredSeq`. Null: not known. */
+  /**
+   * The running totals, or null when they have to be counted again. `versions` and `bytes` cover the recent
+   * rows, which come after `retiredSeq`.
+   */
   let kept: Kept | null = null;
-  /** The versions that a term went on from stay at any age: a leader compares lost versions with them. */
+  /**
+   * The versions on which a term builds. They stay at any age, because a leader compares lost versions with
+   * them.
+   */
   let bases: readonly (number | undefined)[] = [];
 
   function count(): Kept {
@@ -389,9 +406,9 @@ function historyPruner(connection: SqlConnection) {
   }
 
   /**
-   * Removes the oldest version from the recent ones. It is kept as a daily version, or deleted if its day has
-   * one. The last version before `firstDay` is kept too: it was in force on that day, and in a quiet grove it
-   * is the only version from before a theft.
+   * Removes the oldest version from the recent ones. It is kept as a daily version, or deleted if its day
+   * already has one. The last version before `firstDay` is kept too: it was in force on that day, and in a
+   * quiet grove it is the only version from before the theft of a key.
    */
   function retire(rows: Kept, firstDay: string): void {
     const { daily } = rows;

@@ -8,13 +8,16 @@ import type { Payload } from '../protocol/types.ts';
 import type { SqlConnection } from './database.ts';
 import { type Writes, write } from './write-needs.ts';
 
-/** More than the leaders of a full chain with all their standbys. */
+/** How many keys are kept: more than the leaders of a full term chain with all their standbys. */
 const leadingKeysMax = 512;
 
 export interface LeadingKeysTable extends Pick<GroveStore, 'leadingKeys'>, Writes<'markDestroyed'> {
   /** Keeps the leader and the standbys of the last payload of a term chain. */
   remember(last: Payload): void;
-  /** A key that is removed again was in use after the operator had called it destroyed. */
+  /**
+   * Clears the mark "destroyed" from keys that are being removed again. They were evidently still in use
+   * after the operator had declared them destroyed.
+   */
   forgetDestroyed(fingerprints: readonly string[]): void;
 }
 

@@ -4,32 +4,38 @@
  */
 import { capacityBytesMax, payloadBytesLeaderMax, payloadBytesMax } from '../protocol/index.ts';
 
-/** The most payload bytes of the history's newest versions. */
+/** How many bytes of payloads the history keeps of its newest versions, at the default capacity. */
 const historyBytesMax = 64 * 1024 * 1024;
 
 // g[impl capacity.bounds]
 /**
- * A patch needs its base in the history, so a larger grove keeps more. With the daily versions, it still has
- * to fit a backup.
+ * The history's limit in bytes for a grove of this capacity. A larger grove keeps more, because a patch needs
+ * its base in the history. The history still has to fit into a backup, together with the daily versions.
  */
 export function historyBytesMaxOf(capacityBytes = 0): number {
   return Math.min(Math.max(historyBytesMax, 48 * capacityBytes), 3 * historyBytesMax);
 }
 
-/** A start verifies the newest versions until it has read so many bytes: the whole history of most groves. */
+/**
+ * At its start a node verifies the newest versions until it has read this many bytes. In most groves that is
+ * the whole history.
+ */
 export const checkedHistoryBytesMax = 4 * 1024 * 1024;
 
 /**
- * A healing holds its database in memory several times, so it saves only the newest versions of a long
- * history.
+ * How many bytes of the newest versions a healing saves. A long history is cut, because a healing holds its
+ * database in memory several times.
  */
 export const salvagedHistoryBytesMax = 32 * 1024 * 1024;
 
-/** Payloads kept although a new leader's history leaves them out. */
+/** How many payloads are kept although a new leader's history leaves them out. */
 export const setAsideMax = 200;
 
 // g[impl capacity.bounds]
-/** Room for 32 set-aside versions of this size, as far as a backup can take them beside the history. */
+/**
+ * The limit in bytes of the set-aside versions. It has room for 32 versions of this size, as long as they fit
+ * into a backup beside the history.
+ */
 export function setAsideBytesMaxOf(payloadBytes: number): number {
   return Math.min(32 * Math.max(payloadBytes, payloadBytesMax), historyBytesMax);
 }
@@ -40,7 +46,10 @@ export const peersMax = 4_096;
 export const storedAddressesPerPeerMax = 64;
 export const eventsMax = 10_000;
 export const auditEntriesMax = 10_000;
-/** 10,000 ordinary rows fit. A change of a thousand params names them all, in up to 64 KiB. */
+/**
+ * The limit in bytes of the event log. It fits 10,000 ordinary rows, but the event for a change of a thousand
+ * params names them all, in up to 64 KiB.
+ */
 export const eventsBytesMax = 8 * 1024 * 1024;
 export const auditBytesMax = 4 * 1024 * 1024;
 export const operatorKeyRowsMax = 1_024;
@@ -49,7 +58,7 @@ export const operatorKeyRowsMax = 1_024;
  * first, the oldest before the others.
  */
 export const enrolmentTokensMax = 256;
-/** What was run for one app: its newest operations. */
+/** How many of its newest operations are kept for each app. */
 export const operationsPerAppMax = 64;
 
 /**
@@ -61,13 +70,16 @@ export const busyTimeoutMs = 1_000;
 export const flushDelayMs = 950;
 /** Page size of in-memory databases. Files use SQLite's default. */
 export const memoryPageBytes = 1_024;
-/** SQLite's own cache, which would fill 16 MB with history and events. The system caches the file too. */
+/**
+ * The size of SQLite's own cache. By default it would fill 16 MB with history and events, although the system
+ * caches the file too.
+ */
 export const cacheKibibytes = 256;
 
 // g[impl capacity.bounds]
 /**
- * What a member's database and its log own for a full disk: room for two versions, which may use their
- * headroom, and for apps.
+ * How many bytes a member's database and its log reserve against a full disk. That is room for apps, and for
+ * two versions that may use their headroom.
  */
 export function reservedBytesOf(capacityBytes = payloadBytesLeaderMax): {
   readonly pages: number;
@@ -79,19 +91,22 @@ export function reservedBytesOf(capacityBytes = payloadBytesLeaderMax): {
 /** The write-ahead log is cut back to this size after a checkpoint. */
 export const writeAheadLogBytesMax = reservedBytesOf(capacityBytesMax).log;
 /**
- * Pages of the log after which SQLite carries them over into the database, and everything waits for the disk
- * twice.
+ * When the log has this many pages, SQLite copies them into the database file. The node then waits for the
+ * disk twice.
  */
 export const checkpointPages = 4_000;
-/** After this many flushed transactions the log is carried over, and written again from its start. */
+/**
+ * After this many flushed transactions the log is copied into the database file, and is written again from
+ * its start.
+ */
 export const rewindAfterWrites = 16;
 
-/** Attempts at a failing read, without a pause between them. */
+/** How often a failing read is tried. There is no pause between the attempts. */
 export const readAttemptsMax = 3;
 
 /**
- * A starting node asks for the directory lock this often, this long each time, before it gives up without
- * knowing the holder.
+ * How often a starting node tries to take the directory's lock, and how long it waits each time. After that
+ * it gives up without knowing the holder.
  */
 export const lockAttemptsMax = 20;
 export const lockAttemptTimeoutMs = 50;
@@ -103,5 +118,8 @@ export function boundedLimit(limit: number, most: number): number {
   return Math.max(0, Math.min(Math.trunc(limit), most));
 }
 
-/** A limit that is a parameter. With a bare `LIMIT ?`, SQLite compiles the statement anew for every run. */
+/**
+ * The SQL for a limit that is a parameter. With a bare `LIMIT ?`, SQLite would compile the statement anew for
+ * every run.
+ */
 export const limitSql = 'LIMIT CAST(? AS INTEGER)';

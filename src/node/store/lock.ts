@@ -25,7 +25,7 @@ const lockFiles = ['lock.db', 'lock.db-journal', pidFileName, newPidFileName];
 
 export interface DirectoryLock {
   readonly directory: string;
-  /** Idempotent. */
+  /** Releases the lock. Idempotent. */
   release(): void;
 }
 
@@ -43,7 +43,7 @@ export function lockDirectory(directory: string, log?: StoreLog): DirectoryLock 
     try {
       announce(directory, log);
     } catch (error) {
-      // Without `lock.pid` the lock holds all the same.
+      // Ignore a full disk, because the lock also holds without `lock.pid`.
       if (!isDiskFull(error)) {
         database.close();
         throw error;
@@ -55,8 +55,8 @@ export function lockDirectory(directory: string, log?: StoreLog): DirectoryLock 
 
 // g[impl healing.made-again]
 /**
- * SQLite takes its lock before it reads the file, so a file that it calls damaged has no holder, and is
- * emptied.
+ * Opens `lock.db` and takes the lock. A damaged file is emptied. That is safe, because SQLite takes its lock
+ * before it reads the file, so a file that it calls damaged has no holder.
  */
 function openLock(directory: string, mayRecreate = true): SqliteDatabase.Database {
   const path = join(directory, 'lock.db');
@@ -80,7 +80,7 @@ function openLock(directory: string, mayRecreate = true): SqliteDatabase.Databas
 function takeExclusively(database: SqliteDatabase.Database, directory: string): void {
   for (let attempt = 0; attempt < lockAttemptsMax; attempt += 1) {
     try {
-      // A journal on the disk would need room.
+      // Keep the journal in memory, so that locking works on a full disk.
       database.exec('PRAGMA journal_mode = memory; BEGIN EXCLUSIVE');
       return;
     } catch (error) {
@@ -103,7 +103,10 @@ function lockedBy(pid: number | null, directory: string): StoreError {
   return new StoreError('locked_by_process', message, { details: { pid, directory } });
 }
 
-/** Written aside and moved into place, so that nobody reads half a number. */
+/**
+ * Writes this process's id to `lock.pid`. The file is written under another name and then renamed, so that
+ * nobody reads half a number.
+ */
 function announce(directory: string, log: StoreLog | undefined): void {
   const left = readPid(directory);
   if (left !== null)

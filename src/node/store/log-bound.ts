@@ -4,7 +4,7 @@ import type { Writer } from './database.ts';
 import { limitSql } from './limits.ts';
 
 interface BoundedLog {
-  /** Its primary key is `sequence`, without gaps. */
+  /** The name of the table. Its primary key must be `sequence`, without gaps. */
   readonly table: string;
   /** The columns of text that count towards `bytesMax`. */
   readonly columns: readonly string[];
@@ -14,8 +14,8 @@ interface BoundedLog {
 
 // g[impl store.log-bytes]
 /**
- * Returns the function that deletes the oldest rows. Call it in the transaction that appended rows, with
- * their number. The newest row always stays, and stays whole.
+ * Returns the function that deletes the oldest rows. Call that function in the transaction that appended
+ * rows, and pass their number. The newest row is never deleted or shortened.
  */
 export function logPruner(
   connection: Writer,
@@ -28,20 +28,20 @@ export function logPruner(
   );
   const dropUpTo = connection.prepare(`DELETE FROM ${table} WHERE sequence <= ?`);
   /**
-   * Bytes by sequence, as a ring. A running total would be wrong after a rollback; here the next row
-   * overwrites the lost one.
+   * The size of each row, in a ring that is indexed by sequence. A running total would be wrong after a
+   * rollback, whereas here the next row overwrites the lost one.
    */
   const sizes: number[] = [];
 
-  /** Returns the newest sequence. */
+  /** Records the sizes of the newest `count` rows, and returns the newest sequence. */
   function measure(count: number): number {
     const rows = newestRows.all(Math.min(count, rowsMax));
     for (const { sequence, bytes } of rows.toReversed()) sizes[sequence % rowsMax] = bytes;
     return rows[0]?.sequence ?? 0;
   }
 
-  // Old rows are read now, outside any transaction: a damaged page among them would fail the write, and with
-  // it a publish.
+  // Measure the old rows now, outside any transaction. Inside one, a damaged page among them would fail the
+  // write, and with it a publish.
   damage.readable(table, [rowsMax], () => 'the sizes of all rows', measure);
 
   return (appended) => {

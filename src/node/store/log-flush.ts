@@ -8,7 +8,7 @@ import type { Clock } from '../ports/clock.ts';
 import { isError } from '../protocol/index.ts';
 import { flushDelayMs } from './limits.ts';
 
-/** Flushes what was written to a file before the call, and tells once. */
+/** Flushes everything that was written to a file before the call, and then calls `done` once. */
 export type FlushFile = (descriptor: number, done: (error: Error | null) => void) => void;
 
 export interface LogFlushOptions {
@@ -16,14 +16,17 @@ export interface LogFlushOptions {
   readonly clock: Pick<Clock, 'setTimeout' | 'clearTimeout'>;
   /** Called with the error of a failed flush. */
   readonly failed: (error: Error) => void;
-  /** Default: by the system, on another thread. */
+  /** Flushes the file. The default is the system's `fdatasync`, on another thread. */
   readonly flushFile?: FlushFile | undefined;
 }
 
 export class LogFlush {
   readonly #options: LogFlushOptions;
   readonly #path: string;
-  /** SQLite keeps one log file as long as a connection is open, and takes no locks on it. */
+  /**
+   * The open log file. It can stay open, because SQLite keeps the same file as long as a connection is open,
+   * and takes no locks on it.
+   */
   #descriptor: number | null = null;
   #timer: unknown = null;
   #isFlushing = false;
@@ -36,18 +39,21 @@ export class LogFlush {
   }
 
   // g[impl store.flush-failed]
-  /** A flush failed. The system may have dropped pages of the log that it will not report again. */
+  /**
+   * Whether a flush has failed. The system may then have dropped pages of the log, and will not report that
+   * again.
+   */
   get hasFailed(): boolean {
     return this.#hasFailed;
   }
 
-  /** The whole log was written to the database file and flushed. */
+  /** Clears the failure, after the whole log was written to the database file and flushed. */
   repaired(): void {
     this.#hasFailed = false;
   }
 
   // g[impl store.flush-later]
-  /** Something was committed and not flushed. */
+  /** Schedules a flush, after a commit that did not wait for the disk. */
   soon(): void {
     this.#timer ??= this.#options.clock.setTimeout(() => this.#flush(), flushDelayMs);
   }
@@ -61,7 +67,7 @@ export class LogFlush {
   #flush(): void {
     this.#timer = null;
     if (this.#isFlushing) {
-      // The disk is slow: what was committed meanwhile has the next turn.
+      // The previous flush is still running on a slow disk, so the newer commits wait for the next turn.
       this.soon();
       return;
     }
@@ -79,7 +85,7 @@ export class LogFlush {
     });
   }
 
-  /** A flush of the log failed, here or in a checkpoint. */
+  /** Records that a flush of the log has failed, here or in a checkpoint. */
   fail(error: Error): void {
     this.#hasFailed = true;
     this.#options.failed(error);

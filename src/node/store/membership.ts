@@ -1,4 +1,7 @@
-/** `grove_membership` and the row beside it: the one grove this node is in, and the payload it holds. */
+/**
+ * `grove_membership` and `grove_membership_details`: the one grove that this node is in, and its payload in
+ * force.
+ */
 
 import type { PayloadCommit, PayloadInForce, StoredMembership } from '../ports/store.ts';
 import { payloadView, versionFrom } from '../protocol/index.ts';
@@ -27,17 +30,22 @@ export interface CurrentVersion extends VersionId {
 }
 
 export interface MembershipTable {
-  /** Throws `corrupt` when the payload is not what its leader signed. */
+  /**
+   * Reads the membership with its payload. Throws `corrupt` when the payload is not what its leader signed.
+   */
   membership(): StoredMembership | null;
   inForce(): PayloadInForce | null;
   current(): CurrentVersion | null;
-  /** Null without a membership, and for one written before the key was kept. */
+  /** The leader's key. It is null without a membership, and in a database from before keys were stored. */
   leaderKey(): string | null;
-  /** Whether the membership was marked as revoked, and the role; null without one. */
+  /** The node's role, and the version that revoked it if there is one. Null without a membership. */
   state(): Pick<StoredMembership, 'role' | 'revokedAtSeq'> | null;
   /** Makes the leader's key unknown, as in a database that is older than the storage of keys. */
   forgetKey(): void;
-  /** `cell` and `signature` are the commit's payload and signature as the columns take them. */
+  /**
+   * Stores a committed version as the one in force. `cell` and `signature` are its payload and signature,
+   * encoded for their columns.
+   */
   put(commit: PayloadCommit, cell: Uint8Array, signature: Uint8Array): void;
   /** Called after a rollback, which makes the cached row stale. */
   reread(): void;
@@ -73,7 +81,9 @@ export function membershipTable(connection: SqlConnection, reading: HistoryReadi
   );
   const remove = connection.prepare('DELETE FROM grove_membership');
   const details = membershipDetails(connection);
-  /** What the row says; undefined when not known. */
+  /**
+   * The cached current version. It is null without a membership, and undefined until the row has been read.
+   */
   let current: CurrentVersion | null | undefined;
   /** Caches the bytes of the grove's id, which every commit writes. */
   let grove: { readonly id: string; readonly bytes: Uint8Array } | null = null;
@@ -154,7 +164,10 @@ function inForceOf(membership: StoredMembership | null): PayloadInForce | null {
   return { current, leaderKey, revokedAtSeq, payload: payloadView(signed.payload) };
 }
 
-/** The row beside it, written when it changes. It goes with the membership. */
+/**
+ * `grove_membership_details`: a second row for the membership, which is written only when it changes, and is
+ * deleted together with the first.
+ */
 function membershipDetails(connection: SqlConnection) {
   const upsert = connection.prepare(
     `INSERT INTO grove_membership_details (id, leader_key, revoked_at_seq, line)
@@ -164,7 +177,7 @@ function membershipDetails(connection: SqlConnection) {
        WHERE leader_key IS NOT excluded.leader_key OR revoked_at_seq IS NOT excluded.revoked_at_seq
          OR line IS NOT excluded.line`,
   );
-  /** What was written last; null when not known. */
+  /** The values that were written last, or null if they are not known. */
   let written: { leaderKey: string; revokedAtSeq: number | null; line: string | null } | null = null;
 
   return {

@@ -1,6 +1,6 @@
 /**
- * Brings a database to the newest schema, one numbered file at a time. `PRAGMA user_version` counts those
- * that ran.
+ * Brings a database to the newest schema, one numbered file at a time. `PRAGMA user_version` counts the
+ * migrations that have run.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
@@ -9,7 +9,7 @@ import type { StoreLog } from './log.ts';
 import { StoreError } from './store-error.ts';
 
 export interface Migration {
-  /** 1, 2, 3 … in the order they run. */
+  /** The number of the migration. They run in this order, from 1. */
   readonly version: number;
   /** The file's name, `0001-grove.sql`. */
   readonly name: string;
@@ -23,8 +23,8 @@ export interface Migration {
 const headsIndex = { version: 34, name: 'grove_version_heads' };
 
 /**
- * Runs what is missing, each migration in a transaction of its own: a crash between two leaves a database of
- * an earlier version, which the next start brings on.
+ * Runs the missing migrations, each in a transaction of its own. A crash between two of them leaves a
+ * database with an earlier schema, which the next start migrates further.
  */
 // g[impl store.migrations]
 export function migrate(connection: SqlConnection, migrations: readonly Migration[], log?: StoreLog): void {
@@ -42,8 +42,8 @@ export function migrate(connection: SqlConnection, migrations: readonly Migratio
 }
 
 /**
- * A leader with a damaged page in an old version must start, so it goes without the index until a start can
- * make it.
+ * Creates the index of the versions if it is missing. A failure is only logged, because a leader with a
+ * damaged page in an old version must still start. Each start tries again.
  */
 function makeHeadsIndex(connection: SqlConnection, { sql }: Migration, log?: StoreLog): void {
   if (connection.prepare('SELECT 1 FROM sqlite_schema WHERE name = ?').get(headsIndex.name)) return;
@@ -95,8 +95,8 @@ export function readMigrations(directory: string = migrationsDirectory()): reado
 }
 
 /**
- * The package's `migrations/` directory, found from the sources and from the build. Above a bundle lies
- * another program's package.
+ * Finds the package's `migrations/` directory, both from the sources and from the build. Throws if this code
+ * is bundled into another program, because only that program's package lies above the bundle.
  */
 export function migrationsDirectory(): string {
   // Another program's bundle in CommonJS may have an empty `import.meta`.
@@ -112,7 +112,10 @@ export function migrationsDirectory(): string {
   return join(directory, 'migrations');
 }
 
-/** Known by its program and not by its name, which a private registry or a fork changes. */
+/**
+ * Whether the directory is Grove's package. It is recognised by its program `seedlingd`, because a private
+ * registry or a fork changes the package's name.
+ */
 function isOwnPackage(directory: string): boolean {
   const manifest = join(directory, 'package.json');
   const isPackage = existsSync(manifest) && existsSync(join(directory, 'migrations'));

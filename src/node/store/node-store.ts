@@ -1,4 +1,4 @@
-/** The open store of a node, and what another layer gives it. */
+/** The types of a node's open store, and of the extension through which another layer adds its tables. */
 
 import type { EnrolmentStore, GroveRepair, GroveStore, Healing, NotesAccess } from '../ports/index.ts';
 import type { DamageReport } from './damage.ts';
@@ -21,31 +21,34 @@ export type NodeStore = GroveStore &
     readonly extension: StoreExtension | undefined;
     readonly recording: Recording;
     readonly space: DatabaseSpace;
-    /** The whole database as it is now: a backup, to open another one in memory from. */
+    /** The current content of the whole database, from which another store can be opened in memory. */
     image(): Uint8Array;
-    /** Null when nothing was damaged. */
+    /** What was repaired when the database was opened, or null if nothing was damaged. */
     readonly repaired: GroveRepair | null;
   };
 
 /** Another layer's tables in the database, and its part of the node's recovery file. */
 export interface StoreExtension<Tables extends object = object> {
-  /** `tables` become members of the store. */
+  /** Opens the extension's tables. The returned `tables` become members of the store. */
   open(database: OpenDatabase): { readonly tables: Declared<Tables>; readonly follower: VersionFollower };
   /** Adds the extension's fields to the node's recovery state. Fields that change often come last. */
   recoveryState(store: NodeStore & Tables, own: LocalState): LocalState;
-  /** What a recovery file has of its decisions, as JSON. A change of them is written at once. */
+  /**
+   * Picks the extension's decisions from a recovery file, as JSON. When they change, the file is written at
+   * once.
+   */
   decisionsIn(recoveryState: LocalState): unknown;
   /**
-   * Puts its part of a recovery file into a database that may lack it, and adds what is lost to the note of
-   * the healing.
+   * Copies the extension's part of a recovery file into a database that may lack it, and adds any lost data
+   * to the note of the healing.
    */
   restore(store: NodeStore & Tables, recoveryState: HealableState | LeaderState, rows: SavedRows): void;
   /**
-   * The step that takes back what a healing has lost and the damaged copy `saved` holds; null if it holds
-   * nothing of that.
+   * Looks in the damaged copy `saved` for data that a healing has lost. Returns the step that recovers the
+   * data, or null if the copy has none of it.
    */
   findLost(store: NodeStore & Tables, saved: NodeStore & Tables): ((at: string) => void) | null;
-  /** Work is under way that only an emergency may interrupt by opening the database again. */
+  /** Whether the extension has work under way. The database is then opened again only in an emergency. */
   isBusy(store: NodeStore & Tables): boolean;
 }
 
@@ -56,13 +59,13 @@ export interface OpenDatabase extends Connections {
   readonly notes: NotesAccess;
 }
 
-/** How far the rows of a database can be believed. */
+/** Describes how far the rows of a database can be trusted. */
 export interface SavedRows {
   /** Now, RFC 3339 UTC. */
   readonly at: string;
   /** The database is at least as new as the recovery file. */
   readonly isCurrent: boolean;
   isWhole(table: string): boolean;
-  /** Null on a leader, which does not heal. */
+  /** The note of this healing. It is null on a leader, which does not heal. */
   readonly healing: Healing | null;
 }

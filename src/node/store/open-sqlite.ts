@@ -10,7 +10,8 @@ import { isCode } from '../../support/files/index.ts';
 
 // g[impl store.errors]
 /**
- * A binary that does not load is no `StoreError`: the disk and the data are sound, and must not be healed.
+ * Opens a database. If the binary does not load, the error is not a `StoreError`, because the disk and the
+ * data are sound and must not be healed.
  */
 export function openSqlite(
   content: string | Buffer,
@@ -30,7 +31,10 @@ export function openSqlite(
   }
 }
 
-/** The package brings binaries for the usual systems, and prefers one that was compiled here. */
+/**
+ * The advice for a binary that does not load. better-sqlite3 brings binaries for the usual systems, but
+ * prefers one that was compiled on this machine.
+ */
 function cure(): string {
   const directory = dirname(createRequire(import.meta.url).resolve('better-sqlite3/package.json'));
   // The Debian package and the archive carry neither SQLite's sources nor npm.

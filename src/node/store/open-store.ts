@@ -28,39 +28,46 @@ import { type Declared, reads, write } from './write-needs.ts';
 export interface OpenStoreOptions<Tables extends object = object> {
   /** The data directory, made if need be, or `:memory:`. */
   readonly directory: string;
-  /** Without it, the tables of other layers stay as they are. */
+  /** The tables of another layer, such as apps. Without the extension, those tables are left untouched. */
   readonly extension?: StoreExtension<Tables> | undefined;
   readonly log?: StoreLog;
   /** Receives warnings about damaged rows. */
   readonly warn?: StoreLog;
-  /** The directory's lock, when the caller already holds it; it then also releases it. */
+  /** The directory's lock, if the caller already holds it. The caller must then also release it. */
   readonly lock?: DirectoryLock;
-  /** In memory only: begins as what `image` of another store gave. */
+  /** The initial content of a store in memory, as `image` of another store returned it. */
   readonly image?: Uint8Array;
-  /** How payloads lie in their columns. Default: `plainCells`. */
+  /** How payloads are encoded in their columns. Default: `plainCells`. */
   readonly payloadCells?: PayloadCells;
   /** Writes that would make the database larger fail as `disk_full`. Default: what the disk holds. */
   readonly databaseBytesMax?: number;
-  /** For commits that are flushed later. Without it every commit waits for the disk. */
+  /** The clock that schedules delayed flushes. Without it every commit waits for the disk. */
   readonly clock?: LogFlushOptions['clock'];
   readonly flushFile?: FlushFile;
   /**
-   * Checks what is read of payloads, and repairs them when the database is opened. Without it the disk is
-   * believed.
+   * Verifies the signatures of stored payloads when they are read, and lets the store repair them when it is
+   * opened. Without it the disk is trusted.
    */
   readonly verify?: VerifySignature;
-  /** The directory was in use before: an empty database is then one that the disk lost. */
+  /**
+   * Whether a node has run in the directory before. An empty database then means that the disk has lost its
+   * content.
+   */
   readonly isUsed?: boolean;
   /** Reads every page first, and refuses a damaged or empty database. */
   readonly checksPages?: boolean;
-  /** For a disk without room for `grove.db-shm`. No other process can read the database then. */
+  /**
+   * Keeps the index of the log in memory, for a disk without room for `grove.db-shm`. No other process can
+   * read the database then.
+   */
   readonly isExclusive?: boolean;
 }
 
 const inMemory = ':memory:';
 
 /**
- * A store that is opened by itself keeps no recovery file. `HealingStore` brings the care of a running node.
+ * The care of a store that is opened directly: it does nothing and keeps no recovery file. A running node
+ * gets the real care from `HealingStore`.
  */
 const plainCare: NodeStore['care'] = {
   condition: () => ({ disk: null, unwritable: null, damage: null, healed: null }),
@@ -69,7 +76,10 @@ const plainCare: NodeStore['care'] = {
   reopen: () => {},
 };
 
-/** Throws a `StoreError`: `locked_by_process`, `newer_schema`, `corrupt`, `disk_full`, `busy` or `io`. */
+/**
+ * Opens the store. Throws a `StoreError`: `locked_by_process`, `newer_schema`, `corrupt`, `disk_full`, `busy`
+ * or `io`.
+ */
 export function openStore<Tables extends object>(options: OpenStoreOptions<Tables>): NodeStore & Tables {
   const lock =
     options.directory === inMemory || options.lock !== undefined
@@ -118,7 +128,7 @@ export function openStore<Tables extends object>(options: OpenStoreOptions<Table
       wasInterrupted,
       close,
     };
-    // `Declared` only adds marks to the methods.
+    // The cast is safe, because `Declared` only adds marks to the methods.
     return { ...store, ...(added?.tables as Tables) };
   } catch (error) {
     close();
@@ -127,7 +137,10 @@ export function openStore<Tables extends object>(options: OpenStoreOptions<Table
 }
 
 // g[impl store.interrupted]
-/** SQLite removes its write-ahead log when the last connection closes. */
+/**
+ * Whether a write-ahead log exists. That shows an unclean stop, because SQLite removes the log when the last
+ * connection closes.
+ */
 function hasLog(directory: string): boolean {
   return directory !== inMemory && existsSync(join(directory, 'grove.db-wal'));
 }
@@ -162,7 +175,8 @@ function connect(options: OpenStoreOptions): Connections {
 
 // g[impl store.empty]
 /**
- * SQLite would take an empty file for a new database, and the node would have left its grove without a word.
+ * Throws `corrupt` for an empty database file. SQLite would take it for a new database, and the node would
+ * silently have left its grove.
  */
 function refuseEmpty(path: string): void {
   if (statSync(path, { throwIfNoEntry: false })?.size !== 0) return;

@@ -10,12 +10,12 @@ export interface OperatorKey {
   readonly fingerprint: string;
   readonly label: string;
   readonly role: 'read' | 'publish' | 'admin';
-  /** RFC 3339 UTC; null for keys added without a time. */
+  /** When the key was added, in RFC 3339 UTC. Null for keys that were added without a time. */
   readonly addedAt: string | null;
 }
 
 export interface OperatorKeyStore {
-  /** Ascending by fingerprint. */
+  /** Lists the keys, sorted by fingerprint. */
   list(): readonly OperatorKey[];
   /**
    * Adds a key, or changes the label of a known one. Without `role` a new key is `admin`, and a known key
@@ -27,14 +27,14 @@ export interface OperatorKeyStore {
     readonly role?: OperatorKey['role'];
     readonly addedAt?: string;
   }): void;
-  /** Durable when it returns; false when the key was not authorised. */
+  /** Removes a key, and returns false if it was not authorised. Durable when it returns. */
   revoke(fingerprint: string): boolean;
   /** Fingerprints of the keys that a restore brought back, also those of `authorized_keys`. */
   unconfirmed(): readonly string[];
-  /** Replaces that list. Durable when it returns. */
+  /** Replaces the list of unconfirmed keys. Durable when it returns. */
   setUnconfirmed(fingerprints: readonly string[]): void;
   makings(): readonly Making[];
-  /** Replaces that list. Durable when it returns. */
+  /** Replaces the records of what each key has made. Durable when it returns. */
   setMakings(makings: readonly Making[]): void;
 }
 
@@ -69,7 +69,7 @@ export function operatorKeysTable(connection: SqlConnection): Declared<OperatorK
       connection.write(() => {
         upsert.run(fingerprint, label, addedAt ?? null);
         if (role !== undefined) setRole.run(role, fingerprint);
-        // Dropping the oldest, as elsewhere, would lock somebody out.
+        // Refuse a key beyond the limit. Dropping the oldest, as other tables do, would lock an operator out.
         if ((count.get()?.keys ?? 0) > operatorKeyRowsMax) {
           throw new RangeError(
             `more than ${operatorKeyRowsMax} operator keys: revoke some that are no longer used`,

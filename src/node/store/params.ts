@@ -8,15 +8,16 @@ import type { SqlConnection } from './database.ts';
 
 export interface ParamsTable {
   params(): readonly ParamRow[];
-  /** From memory, where the rows are as they were projected from the verified payload. */
+  /** Looks up a param in the cache, which holds the rows as they were projected from the verified payload. */
   param(name: string): ParamRow | undefined;
-  /** The same list until a param of that kind changes. */
+  /** Lists the params of one kind. It returns the same array until a param of that kind changes. */
   ofKind(kind: Param['kind']): readonly ParamRow[];
   /**
-   * Makes the rows say what the payload numbered `seq` says, writing those that differ. Returns their names.
+   * Updates the table to the params of version `seq`, and writes only the rows that differ. Returns the names
+   * of the changed and deleted rows.
    */
   project(params: readonly Param[], seq: number): readonly string[];
-  /** What was projected last may have been taken back: read the rows anew. */
+  /** Called after a rollback, which makes the cached rows stale. */
   reread(): void;
   clear(): void;
 }
@@ -31,7 +32,7 @@ export function paramsTable(connection: SqlConnection, table: 'grove_params' | '
   );
   const remove = connection.prepare(`DELETE FROM ${table} WHERE name = ?`);
 
-  /** The rows by their names, as they stand in the table; null when not known. */
+  /** The cached rows of the table, by name. Null until they have been read. */
   let known: Map<string, ParamRow> | null = null;
   const byKind = new Map<Param['kind'] | undefined, readonly ParamRow[]>();
 

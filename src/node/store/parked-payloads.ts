@@ -12,7 +12,7 @@ type ParkedColumns = SignedColumns &
   Omit<ParkedPayload, 'signed' | 'termChain'> & { readonly line: string | null };
 
 export interface ParkedPayloadsTable extends Pick<GroveStore, 'parked'>, Writes<'park'> {
-  /** Part of a payload's transaction: what it applies or overtakes no longer waits. */
+  /** Deletes the parked payloads that the applied version equals or overtakes, as part of its transaction. */
   forgetOvertaken(applied: VersionId): void;
   /** A transaction that removed parked payloads was rolled back: look at the table again. */
   reread(): void;
@@ -39,7 +39,7 @@ export function parkedPayloadsTable(connection: SqlConnection, damage: DamageRep
     'SELECT hash, seq, line FROM grove_parked_payloads',
   );
 
-  /** No payload waits here; false when not known. */
+  /** True when the table is known to be empty, which saves reading it. */
   let isEmpty = false;
 
   return {

@@ -13,8 +13,8 @@ type PeerColumns = Omit<PeerRow, 'addresses'> & { readonly addresses: string };
 export interface PeersTable extends Pick<GroveStore, 'peers'>, Writes<'savePeers'> {
   reachedPeers(): readonly PeerRow[];
   /**
-   * Part of a payload's transaction: members get rows with their labels. Removed ones lose the label, and
-   * keep their addresses for the case that they are invited again.
+   * Gives each member a row with its label, as part of a payload's transaction. A removed member loses its
+   * label, but keeps its addresses in case it is invited again.
    */
   followPayload(members: readonly Member[], removed: readonly string[]): void;
 }
@@ -37,7 +37,7 @@ export function peersTable({ durable, relaxed }: Connections): PeersTable {
        addresses_json = excluded.addresses_json, last_seen_at = excluded.last_seen_at,
        last_connected_at = excluded.last_connected_at`,
   );
-  // Members and those met most recently stay.
+  // Pruning keeps the members first, and then the peers that were connected most recently.
   const prune = relaxed.prepare(
     `DELETE FROM grove_peers WHERE fingerprint IN (SELECT fingerprint FROM grove_peers
        ORDER BY label IS NULL, last_connected_at DESC, fingerprint LIMIT -1 OFFSET ${peersMax})`,

@@ -1,7 +1,7 @@
 /**
  * Checks the stored grove when a database is opened: the payload in force, the history and the projected
  * params. A damaged payload is replaced by its second copy on the same disk, or else by the newest authentic
- * one of the history; members send what is newer.
+ * one in the history. Other members then send any newer version.
  */
 
 import type { GroveRepair, PayloadCommit, StoredVersion } from '../ports/store.ts';
@@ -28,7 +28,10 @@ import type { CurrentVersion } from './membership.ts';
 import { StoreError } from './store-error.ts';
 
 // g[impl store.repair]
-/** Null when nothing was damaged. Throws `corrupt` when no authentic payload is left. */
+/**
+ * Checks and repairs the stored grove. Returns what was repaired, or null if nothing was damaged. Throws
+ * `corrupt` when no authentic payload is left.
+ */
 export function repairGrove(
   connection: SqlConnection,
   tables: GroveTables,
@@ -45,20 +48,21 @@ export function repairGrove(
   const version = versionOf(payload, payload.seq, base.version.hash);
   const isCurrentSound = current !== null && agrees(stored, payload, version);
   const lost = current === null ? lostVersion(stored, version) : null;
-  // With levels the rows depend on the node's key, so the node restores them itself when it starts. A removed
-  // node has the rows of an earlier payload.
+  // The rows of params cannot be checked in two cases. With levels they depend on the node's key, so the node
+  // restores them itself when it starts. A removed node has the rows of an earlier payload.
   const isGroveLevel = !usesLevels(payload) && tables.membership.state()?.revokedAtSeq === null;
   const areRowsSound = !isGroveLevel || isProjected(tables.params.params(), paramRows(payload));
 
   const parts = [
     ...(isCurrentSound ? [] : ['payload' as const]),
     ...(damagedSeqs.length === 0 ? [] : ['history' as const]),
-    // An older payload has other params anyway.
+    // After a fall back to an older payload the params differ anyway, so they are not reported as damaged.
     ...(lost !== null || areRowsSound ? [] : ['params' as const]),
   ];
   if (parts.length === 0) return null;
   // g[impl healing.read-errors]
-  // SQLite reports a passing read error as damage, and the repair would delete a sound version.
+  // Check a second time before repairing. SQLite reports a transient read error as damage, and the repair
+  // would delete a sound version.
   if (!isReread) return repairGrove(connection, tables, true);
 
   connection.write(() => {
@@ -84,7 +88,7 @@ export function repairGrove(
 function forgetDamagedKey(tables: GroveTables, { leaderFingerprint }: CurrentVersion): void {
   const key = tables.membership.leaderKey();
   if (key === null || fingerprintOfKey(key) === leaderFingerprint) return;
-  // A key that verifies the payload is right, and the fingerprint beside it is damaged.
+  // Keep a key that verifies the payload. In that case the damage is in the fingerprint beside it.
   if (currentPayload(tables) === null) tables.membership.forgetKey();
 }
 
@@ -94,7 +98,8 @@ function currentPayload(tables: GroveTables): StoredVersion | null {
     const membership = tables.membership.membership();
     if (membership === null) return null;
     const { current, signed, joinedAt } = membership;
-    // Without the leader's key only the copy in the history can tell.
+    // Without the leader's key, damage can be found only by comparing the payload with its copy in the
+    // history.
     const copy = signed.leader_key === null ? tables.history.payloadAt(current.seq) : null;
     if (copy !== null && copy.version.hash !== current.hash) return null;
     return { version: current, signed, receivedAt: copy?.receivedAt ?? joinedAt };
@@ -132,7 +137,10 @@ function lostVersion({ seq, termChain }: CurrentVersion, base: VersionId): Versi
   return isLater(lost, base) && seq - base.seq <= seqJumpMax ? lost : null;
 }
 
-/** Null without the leader's key: nobody can tell then which copy is the right one. */
+/**
+ * Builds the commit that stores a sound version again. Returns null without the leader's key, because nobody
+ * can then tell which copy is the right one.
+ */
 function commitOf(
   { version, signed, receivedAt }: StoredVersion,
   payload: Payload,
@@ -158,7 +166,10 @@ function commitOf(
   };
 }
 
-/** As a floor, so that this node, if it leads, does not sign the number again. */
+/**
+ * Stores the number of the lost version as a floor, so that this node does not sign that number again if it
+ * leads.
+ */
 function keepLostNumber(tables: GroveTables, payload: Payload, lost: VersionId): void {
   const [beginner = payload.leader_fp] = beginnersOf(payload.leader_fp, payload);
   tables.floors.keep(floorAt(payload.grove_id, beginner, lost));

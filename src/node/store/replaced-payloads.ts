@@ -1,5 +1,6 @@
 /**
- * `grove_replaced`: payloads that the grove may have gone on without, until the leader has dealt with them.
+ * `grove_replaced`: payloads that the grove's history may have left out. Each stays open until the leader has
+ * dealt with it.
  */
 import type { ReplacedRow, ReplacedState, ReplacedStore } from '../ports/replaced-store.ts';
 import type { UndoneChanges } from '../protocol/index.ts';
@@ -7,7 +8,7 @@ import type { DamageReport } from './damage.ts';
 import type { SqlConnection } from './database.ts';
 import { damagedRow } from './encoding.ts';
 
-/** By state, so that words without proof cannot push out what was verified. */
+/** Each state has its own limit of rows, so that unproven claims cannot push out verified payloads. */
 const rowsMax: { readonly [State in ReplacedState]: number } = {
   doubted: 16,
   'left-out': 16,
@@ -21,7 +22,7 @@ interface ReplacedColumns extends Omit<ReplacedRow, 'undone'> {
 }
 
 export interface ReplacedTable extends Omit<ReplacedStore, 'noteReplaced'> {
-  /** Part of the caller's transaction. */
+  /** Stores a row as part of the caller's transaction. */
   put(row: ReplacedRow): void;
 }
 
@@ -51,7 +52,10 @@ export function replacedTable(connection: SqlConnection, damage: DamageReport): 
     }
   }
 
-  /** The open rows are asked for after every payload, and in most groves there never is one. */
+  /**
+   * False once the table is known to have no open rows. That saves a query after every payload, because most
+   * groves never have one.
+   */
   let mayHaveOpenRows = true;
 
   return {

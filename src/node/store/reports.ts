@@ -17,14 +17,14 @@ interface ReportColumns {
 }
 
 export interface ReportsTable extends Pick<GroveStore, 'reports'>, Writes<'keepReports'> {
-  /** Part of a payload's transaction: these are no members any more. */
+  /** Deletes the reports of removed members, as part of a payload's transaction. */
   forget(removed: readonly string[]): void;
 }
 
 // g[impl store.reports]
 export function reportsTable({ durable, relaxed }: Connections, damage: DamageReport): ReportsTable {
-  // Only members have a label in the address book: a report that was written after its author was removed is
-  // none.
+  // Read only the reports of current members, which are the peers with a label. A report may have been
+  // written after its author was removed.
   const select = relaxed.prepare<ReportColumns>(
     `SELECT fingerprint, report_json, chunks_json, heard_at, since, first_seq FROM grove_reports
        JOIN grove_peers USING (fingerprint) WHERE label IS NOT NULL ORDER BY fingerprint`,

@@ -30,8 +30,8 @@ export class StoreError extends Error {
 
 // g[impl store.errors] g[impl store.disk-full]
 /**
- * Runs `body`; what SQLite or the file system throws comes out as a `StoreError`, our own mistakes as they
- * are.
+ * Runs `body`, and converts errors of SQLite or the file system to `StoreError`. Programming errors are
+ * thrown unchanged.
  */
 export function wrapErrors<Result>(path: string, body: () => Result): Result {
   try {
@@ -56,8 +56,8 @@ export function toStoreError(error: unknown, path: string): unknown {
 }
 
 /**
- * By name, because the binary is loaded once for a process, and throws the class of the first sandbox that
- * loaded it.
+ * Recognises SQLite's errors by name and not by class. The binary is loaded once per process, and throws the
+ * class of the first sandbox that loaded it.
  */
 export function isSqliteError(error: unknown): error is Error & { readonly code: string } {
   return isError(error) && error.name === 'SqliteError';
@@ -71,7 +71,10 @@ export function isReadError({ details }: StoreError): boolean {
   return /^(EIO|SQLITE_IOERR_(READ|CORRUPTFS))$/.test(String(details.reason));
 }
 
-/** Inside a statement SQLite reports a read error as damage, so only a second reading tells the two apart. */
+/**
+ * Whether the error is damage or a read error. Inside a statement SQLite reports a read error as damage, so
+ * only a second reading tells the two apart.
+ */
 export function mayBeDamage(error: unknown): error is StoreError {
   return error instanceof StoreError && (error.code === 'corrupt' || isReadError(error));
 }
@@ -94,7 +97,7 @@ export function withRereads<Result>(step: () => Result): Result {
   }
 }
 
-/** Null when the step throws a `StoreError`, or another error that `isDamage` accepts. */
+/** Runs a step, and returns null if it throws a `StoreError` or another error that `isDamage` accepts. */
 export function unlessFailing<Result>(
   step: () => Result,
   isDamage?: (error: unknown) => boolean,
@@ -108,8 +111,8 @@ export function unlessFailing<Result>(
 }
 
 /**
- * For a finding of `integrity_check`, which reports a failed read among the damage, with SQLite's code 266 or
- * 8458 or without a code.
+ * Converts a finding of `integrity_check` to an error. That check also lists failed reads as damage, with
+ * SQLite's code 266 or 8458 or without a code. They become `io`.
  */
 export function checkError(path: string, finding: string): StoreError {
   if (/failed to get page|error code=(266|8458)\b/.test(finding))
@@ -118,11 +121,11 @@ export function checkError(path: string, finding: string): StoreError {
 }
 
 /**
- * Extended result codes start with the name of their family. Null: not the disk's fault but ours (a
- * constraint, a bad statement).
+ * Maps an error code to the store's own. SQLite's extended result codes start with the name of their family.
+ * Returns null for a programming error, such as a broken constraint or a bad statement.
  */
 function classify(code: string): StoreErrorCode | null {
-  // The file shared by readers cannot grow: on a full disk the first thing that fails.
+  // `SHMSIZE` means that the log's shared index cannot grow, which is the first thing to fail on a full disk.
   if (/^(SQLITE_FULL|SQLITE_IOERR_SHMSIZE|ENOSPC|EDQUOT)/.test(code)) return 'disk_full';
   if (/^SQLITE_(BUSY|LOCKED)/.test(code)) return 'busy';
   if (/^SQLITE_(CORRUPT|NOTADB|FORMAT)/.test(code)) return 'corrupt';

@@ -1,6 +1,7 @@
 /**
- * Each method of the store is declared beside its implementation: as a read, or as a write with what it
- * needs. `HealingStore` acts on that. Whether a write waits for the disk is a matter of its connection.
+ * Each method of the store is declared beside its implementation, either as a read or as a write with its
+ * needs. `HealingStore` acts on these needs. Whether a write waits for the disk is not declared here, because
+ * it depends on the connection.
  */
 import type { GroveStore } from '../ports/store.ts';
 
@@ -8,14 +9,19 @@ export type WriteNeed =
   | 'plain'
   /** An optional write. A full disk refuses it, so that the disk reserve is left for the next version. */
   | 'droppable'
-  /** It may store a decision, which the recovery file takes at once. */
+  /** A write that may store a decision, which has to go into the recovery file at once. */
   | 'recovery-file'
-  /** It may revoke a right of a key or token, and must survive the loss of the write-ahead log. */
+  /**
+   * A write that may revoke a right of a key or token, and so must survive the loss of the write-ahead log.
+   */
   | 'checkpoint';
 
 type Method = (...given: never[]) => unknown;
 
-/** No interface: the declarations of other files could not name one that is not exported. */
+/**
+ * This is a type alias, because the declaration files of other modules could not name an interface that is
+ * not exported.
+ */
 type Declaration = { readonly needs: readonly WriteNeed[] };
 
 /** A table whose methods all come from `write` or `reads`. */
@@ -25,10 +31,10 @@ export type Declared<Table> = {
     : Declared<Table[Name]>;
 };
 
-/** These writes of the store's port, declared. */
+/** The named write methods of the store's port, each with its declared needs. */
 export type Writes<Name extends keyof GroveStore> = Declared<Pick<GroveStore, Name>>;
 
-/** A method without a result can only be a write. */
+/** Keeps methods without a result out of `reads`, because such a method can only be a write. */
 type WithResults<Table> = {
   readonly [Name in keyof Table]: (() => void) extends Table[Name] ? never : unknown;
 };

@@ -39,8 +39,8 @@ export function recoveryStateOf(store: NodeStore, hasToken = false): RecoverySta
     machineId: store.recording.machineId(),
     healing,
   };
-  // Frequently changing fields come last: a change of length shifts all later bytes, whose blocks must then
-  // be rewritten.
+  // Fields that change often come last, because a change of length shifts all later bytes, whose blocks must
+  // then be rewritten.
   return { ...(store.extension?.recoveryState(store, own) ?? own), ...(place ?? { is: 'enrolling' }) };
 }
 
@@ -54,8 +54,9 @@ function rejoinRouteOf(
   const { founder, recoveryKey } = pinsOf(leader, payload);
   const [beginner = leader] = beginnersOf(leader, payload);
   const leaders = [leader, ...(payload.standby ?? []).map(({ leader_fp }) => leader_fp)];
-  // A healed address book has no labels before the next payload. A revoked node keeps those of its last
-  // fellow members.
+  // A peer counts as a member if it has a label or the payload lists it. Both tests are needed: a healed
+  // address book has no labels until the next payload, and a revoked node knows its last fellow members only
+  // by their labels.
   const listed = memberFingerprints(payload);
   const members = peers.filter(({ fingerprint, label }) => label !== null || isListed(listed, fingerprint));
   const met = members.flatMap(({ fingerprint, lastConnectedAt }) => (lastConnectedAt ? [fingerprint] : []));
@@ -77,7 +78,10 @@ function rejoinRouteOf(
   };
 }
 
-/** The leaders' addresses, and then those that are most likely to answer a dial. */
+/**
+ * Chooses the addresses that a healed node dials: those of the leaders, and then those that are most likely
+ * to answer.
+ */
 function targetsOf(members: readonly PeerRow[], leaders: readonly string[]): RejoinRoute['targets'] {
   return members
     .flatMap(({ fingerprint, addresses }) =>

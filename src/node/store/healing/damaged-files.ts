@@ -18,7 +18,9 @@ export function damagedCopies(directory: string): readonly string[] {
   return places.map((place) => join(directory, place, databaseName)).filter(existsSync);
 }
 
-/** Also deletes the new database that an interrupted healing left behind. */
+/**
+ * Deletes the databases that were set aside, and any new database that an interrupted healing left behind.
+ */
 export function deleteDamagedCopies(directory: string): void {
   rmSync(join(directory, damagedDirectory), { recursive: true, force: true });
   deleteUnusedDatabase(directory);

@@ -1,6 +1,6 @@
 /**
- * The room inside a database and its log. The table `reserve` holds only zeros, and is no part of the schema:
- * only members make it.
+ * Manages the room inside a database and its log. The table `reserve` holds only zeros. It is not part of the
+ * schema, because only members create it.
  */
 import { statSync } from 'node:fs';
 import type { SqlConnection } from '../database.ts';
@@ -11,7 +11,8 @@ export interface DatabaseSpace {
   /** Copies the log into the database file. The next write overwrites the log from its start. */
   checkpoint(): void;
   /**
-   * The log has pages for which the database file has no blocks yet. Throws the errors of the file system.
+   * Whether the log has pages for which the database file has no blocks yet. Throws the errors of the file
+   * system.
    */
   hasOutgrownFile(): boolean;
   /** Writes one page without changing it. Throws when the log has no room. */
@@ -20,11 +21,12 @@ export interface DatabaseSpace {
   freeBytes(): number;
   /** Size of the reserved pages, which no write uses before `release`. */
   heldBytes(): number;
-  /** Holds `heldBytes` more, and leaves about `freeBytes` free. */
+  /** Reserves another `heldBytes` of pages, and leaves about `freeBytes` of pages free. */
   grow(sizes: { readonly heldBytes: number; readonly freeBytes: number }): void;
   release(): void;
   /**
-   * Deletes the oldest versions but the daily ones, until so many bytes are free. `at`: now, RFC 3339 UTC.
+   * Deletes the oldest versions, except the daily ones, until `bytes` are free. `at` is the current time, in
+   * RFC 3339 UTC.
    */
   shortenHistory(bytes: number, at: string): void;
   /** Rewrites the database without the remains of deleted rows. */
@@ -50,7 +52,8 @@ export function databaseSpace(connection: SqlConnection, { history }: GroveTable
       write(`CREATE TABLE IF NOT EXISTS reserve (zeros BLOB);
         INSERT INTO reserve SELECT zeroblob(${heldBytes}) WHERE ${heldBytes} > 0;
         INSERT INTO reserve VALUES (zeroblob(${freeBytes}))`);
-      // SQLite may skip pages that one transaction takes and frees, which would leave holes in the file.
+      // Free the pages in a second transaction. SQLite may skip writing pages that one transaction both takes
+      // and frees, which would leave holes in the file.
       write('DELETE FROM reserve WHERE rowid = last_insert_rowid()');
     },
     release: () => write('DROP TABLE IF EXISTS reserve'),

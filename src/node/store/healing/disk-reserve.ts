@@ -1,14 +1,15 @@
 /**
- * Room that a member holds back, so that it can store and run the app that cleans its disk up. It has two
- * parts.
+ * Disk space that a member holds back, so that it can still store and run the app that cleans up a full disk.
+ * The reserve has two parts.
  *
- * The database and its log own more blocks than they use. The node could not take freed blocks: ext4 gives
- * its last 5 % only to root. The database holds its pages in a table until the disk is full, so ordinary
- * versions do not use them up. The log can be written again and again as long as its pages fit the database
- * file, so that file is not left shorter than the database for long.
+ * First, the database and its log own more blocks than they use. Blocks that were merely freed would not help
+ * the node, because ext4 gives its last 5 % only to root. The database holds its spare pages in a table until
+ * the disk is full, so that ordinary versions do not use them up. The log can be written again and again as
+ * long as its pages fit into the database file, so that file is never left shorter than the database for
+ * long.
  *
- * The file `reserve` is freed for the files of apps, which the helper writes as root. It is given up by
- * halves, because the program that filled the disk may take each freed byte within seconds.
+ * Second, the file `reserve` is freed for the files of apps, which the helper writes as root. Half of it is
+ * freed at a time, because the program that filled the disk may take each freed byte within seconds.
  */
 import { randomBytes } from 'node:crypto';
 import { constants, lstatSync, statfsSync, truncateSync } from 'node:fs';
@@ -26,23 +27,24 @@ const mebibyte = 1_048_576;
 const reserveBytesMax = 8 * mebibyte;
 /** Below this much free space, the disk counts as full. */
 const roomBytesMin = mebibyte;
-/** For the index of SQLite's log, or the files of a small app. */
+/** Enough room for the index of SQLite's log, or for the files of a small app. */
 const smallFilesBytes = 128 * 1_024;
-/** Free pages for the small writes between two looks. */
+/** The size of the free pages that are kept for small writes between two checks of the disk. */
 const freePagesBytes = 64 * 1_024;
 /** Below this much free space, the disk may fill up before the next periodic check. */
 const lowDiskBytes = 1_024 * mebibyte;
-/** For SQLite's log and its index, and the files that say which process runs. */
+/** The node needs this many free inodes, for SQLite's log and its index and for the files of the lock. */
 const inodesMin = 4;
 
 // g[impl healing.reserve]
 export class DiskReserve {
-  /** Of the grove; undefined at the default. */
+  /** The grove's capacity in bytes, or undefined if it has the default capacity. */
   capacityBytes: number | undefined;
   readonly #directory: string;
   readonly #path: string;
   /**
-   * While the disk has more unused bytes than this, half of the space freed last is still available to root.
+   * While the disk has more unused bytes than this, root can still use at least half of the space that the
+   * reserve freed last.
    */
   #takenAtBytes = Number.POSITIVE_INFINITY;
 
@@ -51,7 +53,7 @@ export class DiskReserve {
     this.#path = join(directory, reserveFile);
   }
 
-  /** The disk has no room, or only the room that the reserve has given. */
+  /** Whether the disk has no room, apart from the room that the reserve file has freed. */
   isDiskFull(): boolean {
     const { freeBytes, wholeBytes } = this.#disk();
     return freeBytes + Math.min(0, (this.#heldBytes() ?? wholeBytes) - wholeBytes) < roomBytesMin;
@@ -62,7 +64,8 @@ export class DiskReserve {
   }
 
   /**
-   * The disk has no inode for another file. One without a fixed number of inodes, such as Btrfs, says 0 of 0.
+   * Whether the disk has run out of inodes. A file system without a fixed number of inodes, such as Btrfs,
+   * reports 0 of 0.
    */
   lacksInodes(): boolean {
     const { files, ffree } = statfsSync(this.#directory);
@@ -74,8 +77,8 @@ export class DiskReserve {
   }
 
   /**
-   * Frees half of the reserve file, or all of a small rest. Returns false if the file is empty, or if only
-   * root could use the freed blocks. Throws the errors of the file system.
+   * Frees half of the reserve file, or all of it if it is small. Returns false if the file is empty, or if
+   * only root could use the freed blocks. Throws the errors of the file system.
    */
   giveUp(): boolean {
     const held = this.#heldBytes() ?? 0;
@@ -100,8 +103,8 @@ export class DiskReserve {
 
   // g[impl healing.preallocated]
   /**
-   * Grows the open database and its log, each within a quarter of the free room. Throws the errors of the
-   * file system too.
+   * Grows the open database and its log, each by at most a quarter of the free room. Throws the errors of the
+   * file system as well as those of the store.
    */
   preallocate(database: DatabaseSpace, trigger: 'look' | 'write'): void {
     const { freeBytes } = this.#disk();
@@ -133,7 +136,7 @@ export class DiskReserve {
     });
   }
 
-  /** The database cannot grow, and needs the rest of its free pages for versions and apps. */
+  /** Whether the database cannot grow, and needs its remaining free pages for versions and apps. */
   isScarce(database: DatabaseSpace): boolean {
     return (
       !this.takesSmallFiles() &&
@@ -142,8 +145,8 @@ export class DiskReserve {
   }
 
   /**
-   * Grows the file on another thread, as far as the same room stays free beside it. Rejects with the errors
-   * of the file system.
+   * Grows the reserve file on another thread, but only so far that as much room stays free as the file takes.
+   * Rejects with the errors of the file system.
    */
   async fill(): Promise<void> {
     const held = this.#heldBytes() ?? 0;
@@ -163,19 +166,19 @@ export class DiskReserve {
     }
   }
 
-  /** Null when the node has made no reserve. */
+  /** The size of the reserve file, or null if there is none. */
   #heldBytes(): number | null {
     const stats = lstatSync(this.#path, { throwIfNoEntry: false });
     return stats?.isFile() ? stats.size : null;
   }
 
   /**
-   * `unusedBytes` includes root's part. `wholeBytes`: the size of the whole file, which takes at most a third
-   * of a small disk.
+   * Measures the disk. `unusedBytes` includes the part that only root may use. `wholeBytes` is the full size
+   * of the reserve file, which takes at most a third of a small disk.
    */
   #disk(): { readonly freeBytes: number; readonly unusedBytes: number; readonly wholeBytes: number } {
     const { bavail, bfree, blocks, frsize: blockBytes } = statfsSync(this.#directory);
-    // A file system without a size, such as ramfs, says 0 of 0.
+    // A file system without a size, such as ramfs, reports 0 of 0 blocks.
     if (blocks === 0)
       return { freeBytes: Number.POSITIVE_INFINITY, unusedBytes: 0, wholeBytes: reserveBytesMax };
     return {
@@ -187,7 +190,10 @@ export class DiskReserve {
   }
 }
 
-/** Repeats a step that has found no room, with the log written from its start. */
+/**
+ * Runs a step. If it fails on a full disk, rewinds the write-ahead log to its start and runs the step once
+ * more.
+ */
 export function withRewoundLog<Result>(database: DatabaseSpace, step: () => Result): Result {
   try {
     return step();
@@ -202,7 +208,7 @@ export function withRewoundLog<Result>(database: DatabaseSpace, step: () => Resu
  * The blocks that ext4 reports as free but withholds even from root: 2 % of the device, and at most 4,096.
  */
 function withheldBlocks(blocks: number): number {
-  // The device is larger than `blocks`, which leaves out the journal and the inodes.
+  // Take 2.5 %, because the device is larger than `blocks`, which leaves out the journal and the inodes.
   return Math.min(4_096, Math.ceil(blocks * 0.025));
 }
 

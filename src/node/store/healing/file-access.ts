@@ -11,7 +11,10 @@ import { StoreError, wrapErrors } from '../store-error.ts';
 
 const pieceBytes = 65_536;
 
-/** Null when the node may read and write the directory and the database. */
+/**
+ * Returns the error that keeps the node from reading or writing the directory or the database, or null if it
+ * has access.
+ */
 export function accessError(directory: string): StoreError | null {
   return firstError(directory, ['.', 'lock.db', ...databaseFiles], (path) =>
     accessSync(path, constants.R_OK | constants.W_OK),
@@ -22,7 +25,10 @@ export function isDenied({ details }: StoreError): boolean {
   return details.reason === 'EACCES' || details.reason === 'EPERM';
 }
 
-/** Null when the disk delivers every byte of these files: by default, the database and its log. */
+/**
+ * Reads every byte of the named files, by default the database and its log. Returns the first error, or null
+ * if the disk delivered them all.
+ */
 export function readError(
   directory: string,
   names: readonly string[] = [databaseName, logName],

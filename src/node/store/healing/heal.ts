@@ -1,14 +1,14 @@
 /**
- * Makes a sound database from a member's recovery file and the rest of its damaged one.
+ * Makes a sound database from a member's recovery file and from what is left of its damaged database.
  *
  * The two may disagree. The recovery file is written a moment after the database, so a database that has all
  * its writes is the newer one. But a database may also have fallen back, as after the loss of its write-ahead
- * log, and its rows are then sound and outdated. The recovery file's serial number, which the database has
+ * log, and its rows are then sound but outdated. The recovery file's serial number, which the database stores
  * too, tells the cases apart.
  *
- * What must always hold: the new database brings back nothing that the recovery file knows to be over (a
- * membership, an operator's key, an app's earlier value), and names everything that it lacks and that the
- * grove cannot send again.
+ * What must always hold: the new database brings back nothing that the recovery file knows to have ended,
+ * such as a membership, an operator's key or an app's earlier value. It also names everything that it lacks
+ * and that the grove cannot send again.
  */
 
 import { healingNote, recordSerialNote } from '../../ports/index.ts';
@@ -25,7 +25,7 @@ import { awaitVersion, type Incident, incidentId, restoreKeys } from './restore-
 import { type Salvage, salvage, withoutGrove } from './salvage.ts';
 
 interface HealOptions extends Incident, Pick<OpenStoreOptions, 'verify' | 'payloadCells' | 'extension'> {
-  /** The path of the damaged database, or its content. Null: it is gone. */
+  /** The path of the damaged database, or its content. Null if the database is gone. */
   readonly damaged: string | Uint8Array | null;
   readonly recoveryState: HealableState;
   readonly serial: number;
@@ -54,8 +54,9 @@ export function heal({
   const store = open(keepsGrove ? saved.image : withoutGrove(saved.image, kept));
   using opened = new DisposableStack();
   opened.defer(() => store.close());
-  // Accept an earlier version of the term, because a restored leader may have no later one, and the member
-  // could not report to it. The member's apps wait.
+  // A member accepts any version of the recorded term, because a restored leader may have only an earlier
+  // one, and the member could otherwise not report to it. The member's apps still wait for the recorded
+  // version.
   if (recoveryState.is === 'member')
     awaitVersion(store, recoveryState.way, recoveryState.way.isRevoked ? recoveryState.way.confirmed.seq : 1);
   else if (recoveryState.is === 'left') store.recording.keepFloor(recoveryState.floor);
@@ -74,8 +75,8 @@ export function hasOpenLoss(healing: Healing | null | undefined): boolean {
 }
 
 /**
- * Yields a step for each database in `damaged/` that holds something lost. A copy is read when the iteration
- * reaches it, and only while a loss is open.
+ * For each database in `damaged/` that holds lost data, yields a step that recovers the data. A copy is read
+ * only when the iteration reaches it, and only while a loss is open.
  */
 export function* recoveries(store: NodeStore, directory: string): Generator<(at: string) => void> {
   const { extension } = store;
@@ -101,7 +102,7 @@ function salvageFrom(damaged: HealOptions['damaged']): Salvage {
   return salvage(connection);
 }
 
-/** The serial number of the saved rows, and their membership if it has an authentic payload. */
+/** Reads the serial number of the salvaged rows, and their membership if it has an authentic payload. */
 function survey(image: Uint8Array, open: (image: Uint8Array) => NodeStore) {
   const store = unlessFailing(() => open(image)) ?? open(withoutGrove(image, ['grove_notes']));
   using opened = new DisposableStack();
@@ -109,14 +110,18 @@ function survey(image: Uint8Array, open: (image: Uint8Array) => NodeStore) {
   return { serial: store.note(recordSerialNote) ?? 0, membership: unlessFailing(store.membership) };
 }
 
-/** With its payload a member stays a hub for others, and needs no link to go on. */
+/**
+ * Whether the healed database keeps the salvaged membership and payload. With its payload a member stays a
+ * hub for others, and can go on without a link.
+ */
 function isKept(
   membership: StoredMembership,
   recoveryState: HealableState,
   isCurrent: boolean,
   saved: Salvage,
 ): boolean {
-  // The values of a revoked node are those of an earlier payload, and cannot be made again.
+  // A revoked node's values come from an earlier payload, so they cannot be derived again if their table is
+  // damaged.
   if (membership.revokedAtSeq !== null && !saved.isWhole('grove_params')) return false;
   if (recoveryState.is !== 'member') return isCurrent;
   const { groveId, isRevoked } = recoveryState.way;

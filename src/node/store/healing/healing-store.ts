@@ -3,8 +3,8 @@
  * exchanged for a healed one.
  *
  * Many parts of a node hold the store, or one of its tables, for as long as they run. So they get functions
- * that pass each call on to the database that is open now. That is also the one place that sees every
- * failure: a failed read is repeated, a full disk is answered with the reserve, and damage is reported to the
+ * that pass each call on to the database that is open now. These functions are also the one place that sees
+ * every failure. They repeat a failed read, free the reserve on a full disk, and report damage to the
  * supervisor, which decides when the database is opened again.
  */
 import { join } from 'node:path';
@@ -41,26 +41,36 @@ interface HealingStoreOptions<Tables extends object>
   readonly extension?: StoreExtension<Tables>;
   readonly clock: Clock;
   readonly warn: StoreLog;
-  /** As it was read from the directory. */
+  /** The recovery file as it was read from the directory, or null if there is none. */
   readonly recoveryFile: RecoveryFile | null;
-  /** The node joins a grove by itself, so it heals before it has joined too. */
+  /**
+   * The node has a token, with which it joins a grove by itself. It therefore heals even before it has
+   * joined.
+   */
   readonly hasToken?: boolean;
 }
 
 /** All pages are read twice a day, so that damage is found within a day. */
 const checkEveryMs = 12 * 3_600_000;
-/** A failure that may come from damage leads to a check, but not more often than this. */
+/**
+ * The shortest pause between two checks of all pages that are caused by failures that may come from damage.
+ */
 const checkPauseMs = 10 * 60_000;
 const diskLookEveryMs = 5 * 60_000;
 const troubleLookEveryMs = 5_000;
 /** A database that cannot be read for this long has a bad block, and is healed. */
 const unreadableMsMax = 15_000;
-/** The pause between two openings doubles from here, because each ends all links. */
+/**
+ * The first pause between two openings of the database. It doubles each time, because each opening ends all
+ * links.
+ */
 const reopenPauseMsMin = 5_000;
 const reopenPauseMsMax = 3_600_000;
 
 export class HealingStore<Tables extends object = object> implements StoreCare {
-  /** Always the database that is open now. It is closed through `HealingStore.close`. */
+  /**
+   * The store, which always refers to the database that is open now. Close it through `HealingStore.close`.
+   */
   readonly store: NodeStore & Tables;
   readonly #options: HealingStoreOptions<Tables>;
   readonly #diskReserve: DiskReserve;
@@ -76,10 +86,10 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   /** The damage is inside a row, where a check of the pages does not find it. */
   #isRowDamaged = false;
   #isUnchecked = false;
-  /** Since when the database is damaged or unreadable. */
+  /** Since when the database has been damaged or unreadable, or null while it is sound. */
   #failingSinceMs: number | null = null;
   #canRecoverLost = false;
-  /** The JSON of the condition that the watchers know. */
+  /** The store's condition as the watchers were last told it, as JSON. */
   #announced = '';
   #isCheckpointDue = false;
   #isDiskFull = false;
@@ -92,7 +102,7 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   #filling: Promise<void> = Promise.resolve();
   #isClosed = false;
 
-  /** Throws a `StoreError`. */
+  /** Opens the database, and heals it if necessary. Throws a `StoreError`. */
   constructor(options: HealingStoreOptions<Tables>) {
     const { directory, clock, warn, recoveryFile: found, hasToken = false } = options;
     this.#options = options;
@@ -160,7 +170,7 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   };
 
   readonly saveRecoveryFile: StoreCare['saveRecoveryFile'] = () => {
-    // An app asks before it writes its files.
+    // Make room now, because an app asks for the recovery file just before it writes its own files.
     this.#makeRoom();
     return this.#keeper.saveRecoveryFile();
   };
@@ -235,8 +245,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   }
 
   /**
-   * An object like the one that `current` gives, whose functions call those of the object that it gives at
-   * that time.
+   * Builds a stand-in for the object that `current` returns. Each of its functions calls the function of the
+   * same name on whichever object is current at the time of the call.
    */
   #passingOn<Part extends object>(current: () => object): Part {
     const member = (name: string) => Reflect.get(current(), name);
@@ -293,7 +303,10 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   }
 
   // g[impl healing.revocations]
-  /** A backup that reads the database makes it fail, so the next look repeats it. */
+  /**
+   * Copies the log into the database file. That fails while a backup reads the database, so the next periodic
+   * check tries again.
+   */
   #checkpoint(): void {
     this.#isCheckpointDue = true;
     this.#guarded(() => {
@@ -335,13 +348,13 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
       // Check again soon: a passing check clears the damage after a transient disk error.
       if (!this.#isRowDamaged) this.#checkDueMs = this.#checkedMs + troubleLookEveryMs;
     } else if (!this.#isDiskFull) {
-      // A damaged page can make SQLite blame the disk.
+      // Check the pages soon, because SQLite may report a damaged page as a failure of the disk.
       this.#checkDueMs = Math.min(this.#checkDueMs, this.#checkedMs + checkPauseMs);
     }
     this.#lookSoon();
   }
 
-  /** The open database is the one on the disk, and stays so. */
+  /** Whether the open database is the one on the disk, and is not about to be replaced by a healed one. */
   #isOnDisk(): boolean {
     return this.#reopenError === null && this.#opened.unwritable === null && !this.#awaitsHealing();
   }
@@ -401,7 +414,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   // g[impl healing.daily]
   #check(nowMs: number): void {
     const { directory } = this.#options;
-    // The system's cache may have the only good copy of the log, and the check drops that cache.
+    // Copy the log into the database file first. The check drops the system's cache, which may hold the only
+    // good copy of the log.
     if (this.#damage === null) this.#checkpoint();
     const found = this.#guarded(() => findDamage(directory));
     if (found !== undefined) this.#damage = found;
@@ -419,7 +433,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
       this.#tell('checked');
     }
     dropPageCache(recoveryFileNames.map((name) => join(directory, name)));
-    // A failed write is repeated anyway, and its problem must not vanish meanwhile.
+    // Do not repair after a failed write. That write is retried anyway, and a repair would hide its problem
+    // meanwhile.
     if (this.#keeper.failure === null) void this.#keeper.repair();
   }
 
@@ -436,8 +451,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   }
 
   /**
-   * Undefined when the disk fails. The node goes on, because its next write reports the failure to the
-   * leader.
+   * Runs a maintenance step. If the disk fails, it logs a warning and returns undefined. The node goes on,
+   * because its next write reports the failure to the leader.
    */
   #guarded<Result>(step: () => Result): Result | undefined {
     try {

@@ -15,20 +15,23 @@ import { logName } from '../database-files.ts';
 export const spareLogName = 'reserve.wal';
 
 const headerBytes = 32;
-/** From SQLite's file format. The last bit is the byte order of the checksums. */
+/**
+ * The first four bytes of a log, according to SQLite's file format. The last bit gives the byte order of the
+ * checksums.
+ */
 const magicNumbers = [0x377f_0682, 0x377f_0683];
 
 const { O_WRONLY, O_APPEND, O_DSYNC, O_NOFOLLOW } = constants;
 
-/** Null without a log. */
+/** The size of the write-ahead log, or null if there is none. */
 export function logBytes(directory: string): number | null {
   return entryAt(join(directory, logName))?.size ?? null;
 }
 
 // g[impl healing.preallocated]
 /**
- * Gives the log of the open database its second name, and at least this size. Synchronous, so that no
- * transaction appends meanwhile.
+ * Grows the log of the open database to at least `bytes`, and gives it its second name. The function is
+ * synchronous, so that no transaction appends to the log meanwhile.
  */
 export function preallocateLog(directory: string, bytes: number): void {
   const [path, spare] = [join(directory, logName), join(directory, spareLogName)];
@@ -72,7 +75,7 @@ export function hasLogHeader(directory: string): boolean {
 /** Flushes the commits in the log, on another thread. */
 export async function flushLog(directory: string): Promise<void> {
   const file = await open(join(directory, logName), 'r+').catch((error: unknown) => {
-    // SQLite has flushed everything before it removed its log.
+    // A missing log needs no flush, because SQLite flushed everything before it removed the log.
     if (isCode(error, 'ENOENT')) return null;
     throw error;
   });

@@ -2,10 +2,10 @@
  * Opens the database of a data directory for a node that has to run: as it is, healed, or as a copy in
  * memory.
  *
- * What must always hold: a database is set aside only when the disk delivers its bytes and they are wrong, or
- * when the disk has refused the database for long, and refuses it again after delivering a new file. Whatever
- * else keeps a member from its database leads to a copy in memory, which changes no file and claims no
- * healing.
+ * What must always hold: a database is set aside in only two cases. Either the disk delivers its bytes and
+ * they are wrong, or the disk has failed to read it for a long time and fails again right after it has
+ * delivered a new file. If anything else keeps a member from its database, the member runs on a copy in
+ * memory, which changes no file and does not count as a healing.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -42,7 +42,7 @@ export interface Opening
   extends Pick<OpenStoreOptions, 'directory' | 'log' | 'warn' | 'clock' | 'verify' | 'isUsed' | 'extension'> {
   readonly recoveryFile: RecoveryFile | null;
   readonly diskReserve: DiskReserve;
-  /** Held by a node that opens its database again while it runs. */
+  /** The directory's lock, which a running node already holds when it opens its database again. */
   readonly lock: DirectoryLock | null;
   /** Damage inside a row, which the running node has met and a check of the pages does not find. */
   readonly damage: string | null;
@@ -54,7 +54,7 @@ export interface Opening
 
 export interface Opened extends Pick<StoreCondition, 'healed'> {
   readonly store: NodeStore;
-  /** Null on a disk that takes no lock. */
+  /** The directory's lock, or null on a disk on which it could not be taken. */
   readonly lock: DirectoryLock | null;
   /** Why the store is a copy in memory; null for the database on the disk. */
   readonly unwritable: StoreError | null;
@@ -69,21 +69,25 @@ type MemberOpening = Omit<Opening, 'recoveryFile'> &
 
 interface Damage {
   readonly cause: string;
-  /** Only failed reads speak against the database, so it may be sound. */
+  /** The only evidence of damage is that reads failed, so the database may be sound. */
   readonly isUnproven?: boolean;
 }
 
-/** A database at the default capacity fits. */
+/** The largest database that is copied into memory. One at the default capacity fits. */
 const imageBytesMax = 100 * 1_048_576;
 
 /** What a leader's operator can do about a damaged database. */
 const leaderAdvice =
   'A leader does not heal itself: bring its backup back with `seedling-ctl restore FILE --replace`, or run `seedling-ctl take-over` on a standby';
 
-/** Throws a `StoreError`, as `openStore` does. For a member it is neither `corrupt`, `disk_full` nor `io`. */
+/**
+ * Opens the database, and heals that of a member if necessary. Throws a `StoreError`, as `openStore` does.
+ * For a member the error is never `corrupt`, `disk_full` or `io`.
+ */
 export function openOrHeal(opening: Opening): Opened {
   const { directory, recoveryFile, diskReserve } = opening;
-  // The next recovery file would lack that state, and a healing would lose it.
+  // Refuse a recovery file with state of an extension that this node lacks. The next recovery file would
+  // leave that state out, and a healing would lose it.
   if (opening.extension === undefined && recoveryFile !== null && hasExtensionState(recoveryFile.node))
     throw new StoreError(
       'newer_schema',
@@ -96,14 +100,15 @@ export function openOrHeal(opening: Opening): Opened {
   try {
     const held = lock ?? diskReserve.withRoom(() => lockDirectory(directory, opening.log));
     lock = held;
-    // A disk that has refused its reads for long delivers nothing to judge.
+    // The log cannot be judged on a disk whose reads have been failing for a long time.
     if (!opening.healsUnreadable)
       diskReserve.withRoom(() => settleLog(directory, recoveryFile, opening.warn));
     const onDisk = () => (member === null ? openAsItIs(opening, held) : openMember(member, held));
     return { ...diskReserve.withRoom(onDisk), lock, unwritable: null };
   } catch (error) {
     const isUnwritable = error instanceof StoreError && (error.code === 'disk_full' || error.code === 'io');
-    // A copy in memory would forget the id with which the node enrols.
+    // A node that is still enrolling gets no copy in memory, because that would forget the id with which it
+    // enrols.
     if (isUnwritable && member !== null && member.recoveryState.is !== 'enrolling') {
       const unwritable = accessError(directory) ?? error;
       return { ...openCopy(member, unwritable), lock, unwritable };
@@ -127,7 +132,7 @@ function openAsItIs(opening: Opening, lock: DirectoryLock): OpenedStore {
       closingOnError(store, () => repairLostWrites(store, recoveryFile, isLogLost, opening.at));
     return { store, healed: null };
   } catch (error) {
-    // Without a recovery file, nothing says whether the node led.
+    // Without a recovery file the node may have been the leader, so it gets the leader's advice too.
     const mayLead = opening.recoveryFile?.node.is !== 'new';
     if (!mayLead || !(error instanceof StoreError) || error.code !== 'corrupt') throw error;
     throw new StoreError('corrupt', `${error.message}. ${leaderAdvice}`, {
@@ -178,7 +183,7 @@ function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
   const { cause, isUnproven } = found;
   const image = healed(opening, cause);
   const isReplaced = wrapErrors(path, () => {
-    // While reads fail, an earlier copy may be the only good one.
+    // Keep earlier damaged copies while reads fail, because one of them may be the only good one.
     if (!isGone && !healsUnreadable && !hasOpenLoss(recoveryState.healing)) deleteDamagedCopies(directory);
     return replaceDatabase(directory, image, (newName) => !isUnproven || hasBadBlock(directory, newName));
   });
@@ -199,7 +204,10 @@ function hasBadBlock(directory: string, newName: string): boolean {
 }
 
 // g[impl healing.read-errors]
-/** Throws `corrupt` only when the damage shows before and after the disk has delivered every byte. */
+/**
+ * Opens the store, and tells damage from failed reads. Throws `corrupt` only if the damage shows both before
+ * and after the disk has delivered every byte.
+ */
 function openReadable(directory: string, open: () => NodeStore): NodeStore {
   try {
     return withRereads(open);
@@ -218,7 +226,7 @@ function withRowsRead(store: NodeStore): NodeStore {
 }
 
 // g[impl healing.found]
-/** The open store, or what is wrong with it. */
+/** Opens a member's store and checks it. Returns the store if it is sound, and otherwise its damage. */
 function openSound(open: () => NodeStore, opening: MemberOpening): NodeStore | Damage {
   try {
     const store = open();
@@ -275,8 +283,8 @@ function healed(opening: MemberOpening, damage: string): Uint8Array {
 
 // g[impl healing.unwritable]
 /**
- * The copy takes the versions of the leader, so that the member stays a hub and is heard. It refuses what an
- * operator is promised to last.
+ * Opens a copy of the database in memory. The copy accepts the leader's versions, so that the member stays a
+ * hub and goes on reporting. It refuses the writes that operators expect to be durable.
  */
 function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
   const { directory, verify, extension } = opening;
@@ -288,7 +296,8 @@ function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
       ? { cause: 'the database cannot be read' }
       : openSound(() => withRowsRead(open(image)), opening);
   const store = 'cause' in found ? open(healed(opening, found.cause)) : found;
-  // Nothing is healed or lost: the database on the disk may be sound.
+  // Keep the earlier note on healing. The copy has healed nothing and lost nothing, because the database on
+  // the disk may be sound.
   if (store !== found) store.keepNotes(healingNote.of(opening.recoveryState.healing));
   const refuse = (): never => {
     throw error;
@@ -300,11 +309,15 @@ function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
   };
 }
 
-/** Null when the database cannot be read, or is too large to be held in memory with its whole history. */
+/**
+ * Reads the whole database into memory. Returns null if it cannot be read, or is too large to hold with its
+ * whole history.
+ */
 function readImage(path: string): Uint8Array | null {
   const read = () => {
     if (statSync(path).size > imageBytesMax) return null;
-    // Without a log the file is the whole database, and SQLite would have to make a log to read it.
+    // Without a log, read the file directly: it is the whole database, and SQLite would have to create a log
+    // to read it.
     if (!statSync(`${path}-wal`, { throwIfNoEntry: false })?.size) return readFileSync(path).fill(1, 18, 20);
     using connection = new SqlConnection({ path, isReadOnly: true });
     return connection.image();

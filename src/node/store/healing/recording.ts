@@ -6,16 +6,19 @@ import type { SqlConnection } from '../database.ts';
 import type { GroveTables } from '../grove-tables.ts';
 
 export interface Recording {
-  /** Without reading the payload. */
+  /** Whether this node is the leader. The answer does not require reading the payload. */
   leads(): boolean;
   /** The rows of the address book that have an address, or have had a link. */
   reachedPeers(): readonly PeerRow[];
-  /** Of the grove that the node has left last. */
+  /** The floor of the grove that the node left last. */
   lastFloor(): GroveFloor | null;
   keepFloor(floor: GroveFloor): void;
-  /** Null on a node that has never asked with a token. Unlike `ownMachine`, it stores nothing. */
+  /**
+   * The id of this machine, or null if the node has never enrolled with a token. Unlike `ownMachine`, this
+   * stores nothing.
+   */
   machineId(): string | null;
-  /** Rises with every written row. */
+  /** A counter that rises with every written row. */
   changes(): number;
   /**
    * Stores and returns the serial number of the next recovery file, which is above `recorded`. The caller
@@ -41,8 +44,8 @@ export function recordingOf(
       const stored = notes.note(recordSerialNote);
       const recordSerial = Math.max(recorded, stored ?? 0) + 1;
       connection.writeUnflushed(() => notes.put(recordSerialNote.of(recordSerial)));
-      // A database without a number counts as one from a release without recovery files, so the first number
-      // must outlive the log.
+      // Copy the first serial number into the database file at once, so that it survives a loss of the log. A
+      // database without a number counts as one from a release without recovery files.
       if (stored === undefined) connection.pragma('wal_checkpoint(PASSIVE)');
       return recordSerial;
     },

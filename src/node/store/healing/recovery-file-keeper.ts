@@ -1,16 +1,17 @@
 /**
  * Decides when the recovery file is written.
  *
- * A recovery file that lags lets a damaged member fall back to an older version, and each write wears an SD
+ * A recovery file that lags lets a damaged member fall back to an older version, but each write wears an SD
  * card. Falling back does harm only when an app has used the newer version, so an app asks for the recovery
  * file before it runs. Otherwise the first change after a calm time is written at once, and a burst of
  * changes when it has ended. A budget bounds the writes of a grove that never calms down. Only decisions (a
- * join, a removal, a definition, a hold, a key, the verdict on a change) do not wait for the budget. Making
- * the recovery file reads the payload and every app, so it is made only when a write is due or a decision may
- * have been stored.
+ * join, a removal, a definition, a hold, a key, the verdict on a change) do not wait for the budget.
  *
- * What must always hold: the recovery file is never ahead of the database on the disk, never behind the files
- * of an app, and no write to the disk happens in the turn of the event loop that carries a payload.
+ * Building the recovery file reads the payload and every app, so it is built only when a write is due or a
+ * decision may have been stored.
+ *
+ * What must always hold: the recovery file is never ahead of the database on the disk, and never behind the
+ * files of an app. Nothing is written to the disk in the turn of the event loop that carries a payload.
  */
 
 import type { Clock } from '../../ports/clock.ts';
@@ -31,7 +32,7 @@ interface KeeperParts {
   readonly clock: Clock;
   readonly warn: StoreLog;
   readonly hasToken: boolean;
-  /** Null while the store is a copy in memory. */
+  /** Returns the store, or null while it is only a copy in memory or waits to be healed. */
   readonly store: () => NodeStore | null;
   readonly failed: (error: StoreError) => void;
   readonly written: () => void;
@@ -40,21 +41,21 @@ interface KeeperParts {
 type Content = Pick<RecoveryFile, 'machine' | 'node'>;
 
 const lookAfterMs = 100;
-/** Looks take at most this share of the processor, however many apps a node has. */
+/** Checking for changes takes at most this share of the processor's time, however many apps a node has. */
 const lookShare = 1 / 20;
 const quietMs = 1_000;
 const calmMs = 30_000;
 const burstWritesMax = 30;
 const writeEarnedEveryMs = 60_000;
-/** The pause after a failed write doubles. */
+/** The first pause after a failed write. It doubles with each further failure. */
 const retryMsMin = 5_000;
 const retryMsMax = 60_000;
 
 // g[impl healing.seldom]
 export class RecoveryFileKeeper {
-  /** Also while it is being written. */
+  /** The newest recovery file, including one that is still being written. */
   newest: RecoveryFile | null;
-  /** Why the last write has failed; null after one that has succeeded, and during `repair`. */
+  /** Why the last write failed. It is null after a successful write, and during `repair`. */
   failure: string | null = null;
   #retryMs = retryMsMin;
   readonly #parts: KeeperParts;
@@ -66,12 +67,12 @@ export class RecoveryFileKeeper {
   #writtenMs = Number.NEGATIVE_INFINITY;
   #versionMs = Number.NEGATIVE_INFINITY;
   #mayHaveDecision = false;
-  /** When the budget is whole again. */
+  /** The time at which the budget of writes is full again. */
   #spentUntilMs = Number.NEGATIVE_INFINITY;
   #pauseMs = lookAfterMs;
   #timer: unknown = null;
   #writing: Promise<void> = Promise.resolve();
-  /** One write serves all apps that ask before it begins. */
+  /** The pending write that apps have asked for. It serves all apps that ask before it begins. */
   #asked: Promise<void> | null = null;
 
   constructor(parts: KeeperParts, found: RecoveryFile | null) {
@@ -79,13 +80,13 @@ export class RecoveryFileKeeper {
     this.newest = found;
   }
 
-  /** Resolves when both copies are current, or could not be written. */
+  /** Begins to keep the recovery file. Resolves when both copies are current, or could not be written. */
   begin(machine: () => HostState): Promise<void> {
     this.#machine = machine;
     return this.repair();
   }
 
-  /** Writes both copies again unless they are whole, and belong to this database as it is now. */
+  /** Rewrites both copies, unless they are intact and match the current state of this database. */
   repair(): Promise<void> {
     const hasFailed = this.failure !== null;
     this.failure = null;
@@ -115,19 +116,24 @@ export class RecoveryFileKeeper {
     return this.#asked;
   }
 
-  /** The store was used, and may have changed. */
+  /**
+   * Notes that the store was used and may have changed. The check for changes follows when a write is
+   * allowed.
+   */
   touch(): void {
     if (this.#timer !== null) return;
     this.#lookIn(Math.max(this.#pauseMs, this.#dueMs() - this.#parts.clock.monotonicMs()));
   }
 
-  /** The store may have taken a decision. */
+  /**
+   * Notes that the store may have stored a decision. The check for changes then does not wait for the budget.
+   */
   hurry(): void {
     if (!this.#mayHaveDecision) this.#lookIn(this.#pauseMs);
     this.#mayHaveDecision = true;
   }
 
-  /** The store has taken this version. */
+  /** Notes that the store has committed a version. */
   noteVersion(commit: PayloadCommit): void {
     this.#versionMs = this.#parts.clock.monotonicMs();
     if (this.changesPlace(commit)) this.hurry();
@@ -149,7 +155,7 @@ export class RecoveryFileKeeper {
     );
   }
 
-  /** Writes what waits. */
+  /** Writes any pending change, and stops keeping the recovery file. */
   async close(): Promise<void> {
     await this.#inTurn(() => this.#write());
     this.#machine = null;
@@ -159,8 +165,8 @@ export class RecoveryFileKeeper {
 
   // g[impl healing.replaced]
   /**
-   * Call it after a sound database was closed. On a full disk SQLite keeps its log, whose writes may still be
-   * lost.
+   * Marks the recovery file as closed, after a sound database was closed. The mark is left out if SQLite has
+   * kept its log, as on a full disk, because the writes in that log may still be lost.
    */
   markClosed(): Promise<void> {
     const { directory } = this.#parts;
@@ -180,7 +186,7 @@ export class RecoveryFileKeeper {
     }, delayMs);
   }
 
-  /** When a change that is no decision may be written. */
+  /** The earliest time at which a change other than a decision may be written. */
   #dueMs(): number {
     const quietFromMs = Math.max(this.#versionMs, this.#writtenMs) + quietMs;
     return Math.max(
@@ -202,7 +208,8 @@ export class RecoveryFileKeeper {
     if (!isDue && decisionsIn(this.#content, extension) === decisionsIn(this.newest, extension))
       return this.touch();
     this.#writtenMs = nowMs;
-    // A decision is written beyond the budget, and must not delay later writes for hours.
+    // An early write for a decision is not charged to the budget, because that could delay later writes for
+    // hours.
     if (isDue) this.#spentUntilMs = Math.max(this.#spentUntilMs, nowMs) + writeEarnedEveryMs;
     await this.#write();
   }
@@ -221,7 +228,7 @@ export class RecoveryFileKeeper {
     return this.#seen.json !== this.#onDisk;
   }
 
-  /** Writes nothing when both copies are current. */
+  /** Writes the recovery file, unless both copies are current. */
   async #write(): Promise<void> {
     const { directory, written } = this.#parts;
     const store = this.#parts.store();
@@ -258,8 +265,8 @@ export class RecoveryFileKeeper {
 }
 
 /**
- * The parts of a recovery file that come from a decision, and without which a healed node would act against
- * it or stay away.
+ * The parts of a recovery file that come from decisions, as JSON. Without them a healed node would act
+ * against a decision, or would not find back to its grove.
  */
 function decisionsIn(content: Content | null, extension: StoreExtension | undefined): string {
   const node = content?.node;

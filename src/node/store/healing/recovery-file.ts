@@ -1,11 +1,11 @@
 /**
- * The two copies of a node's recovery file on the disk: a line with the SHA-256 of the rest, and a line of
- * JSON.
+ * The two copies of a node's recovery file on the disk. Each has a line with a SHA-256, and a line with the
+ * JSON that it covers.
  *
- * Each copy is overwritten in its place and flushed before the next is touched, so a power cut spoils at most
- * one. Without a rename and within its last block, a write needs no room and touches no directory. Only the
- * blocks that differ are written, so the parts that are long and seldom change come first: long values, each
- * once and by its hash, and the definitions of apps.
+ * Each copy is overwritten in place and flushed before the next is touched, so a power cut spoils at most
+ * one. A write renames nothing, so it needs no room and touches no directory as long as the file stays within
+ * its last block. Only the blocks that differ are written, so the parts that are long and seldom change come
+ * first: the long values, each stored once under its hash, and the definitions of apps.
  */
 
 import {
@@ -27,7 +27,7 @@ import type { LocalState, RecoveryState } from './recovery-state.ts';
 
 export const recoveryFileNames = ['record.1', 'record.2'] as const;
 
-/** What the node has outside its database, and cannot make again. */
+/** The state that the node keeps outside its database and cannot create again. */
 export interface HostState {
   /** The node's private key: PKCS#8 in base64. */
   readonly key: string;
@@ -38,11 +38,14 @@ export interface HostState {
 }
 
 export interface RecoveryFile {
-  /** Rises with each write. The database has it first, so a database with a lower one has lost writes. */
+  /**
+   * A number that rises with each write. The database stores it first, so a database with a lower number has
+   * lost writes.
+   */
   readonly serial: number;
   /**
-   * The node has stopped in order, and its log is in the database file. No write can be lost then, so an
-   * older database is an operator's.
+   * The node stopped cleanly, and its log was copied into the database file. No write can be lost then, so an
+   * older database must have been put there by an operator.
    */
   readonly isClosed?: true;
   readonly machine: HostState;
@@ -56,7 +59,8 @@ const fileBytesMax = 64 * 1_048_576;
 
 // g[impl healing.two-copies]
 /**
- * Of each file, in the order of `recoveryFileNames`. Null for a copy that is missing, unreadable or damaged.
+ * Reads both copies, in the order of `recoveryFileNames`. A copy that is missing, unreadable or damaged is
+ * null.
  */
 export function readRecoveryCopies(directory: string): readonly (RecoveryFile | null)[] {
   return recoveryFileNames.map((name) => {
@@ -65,15 +69,15 @@ export function readRecoveryCopies(directory: string): readonly (RecoveryFile | 
   });
 }
 
-/** The newest whole copy. */
+/** Reads the newest intact copy, or returns null if there is none. */
 export function readRecoveryFile(directory: string): RecoveryFile | null {
   const whole = readRecoveryCopies(directory).filter((recoveryFile) => recoveryFile !== null);
   return whole.sort((left, right) => right.serial - left.serial)[0] ?? null;
 }
 
 /**
- * Waits for the disk on another thread. After a failed write, pass `all`: the system's cache may then have
- * blocks that the disk lacks. Rejects with the errors of the file system.
+ * Writes both copies, and waits for the disk on another thread. After a failed write, pass `all`, because the
+ * system's cache may then have blocks that the disk lacks. Rejects with the errors of the file system.
  */
 export async function writeRecoveryFile(
   directory: string,
@@ -92,7 +96,7 @@ export async function writeRecoveryFile(
   const copies = recoveryFileNames
     .map((name) => join(directory, name))
     .map((path) => ({ path, held: readCopy(path) }));
-  // A damaged copy is written first: until then the other one is the only one.
+  // Write a damaged copy first, so that the only intact one is not touched before there is another.
   if (jsonIn(copies[1]?.held ?? nothing) === null) copies.reverse();
   for (const { path, held } of copies) await overwrite(path, bytes, blocks === 'all' ? nothing : held);
 }
@@ -130,7 +134,7 @@ async function overwrite(path: string, bytes: Buffer, held: Buffer): Promise<voi
   }
 }
 
-/** Empty for a file that is missing or unreadable. */
+/** Reads one copy. The result is empty if the file is missing or unreadable. */
 function readCopy(path: string): Buffer {
   const read = () => readBytesUpTo(path, Math.min(statSync(path).size, fileBytesMax));
   return Buffer.from(unlessFailing(() => withRereads(() => wrapErrors(path, read))) ?? nothing);

@@ -10,12 +10,15 @@ import type { OperatorKey } from '../operator-keys.ts';
 
 export type RecoveryState =
   /**
-   * `new`: a node without a grove or token, with no state to restore. A stored recovery file may be a bare
-   * `leader`.
+   * `new` is a node without a grove or token, which has no state to restore. A recovery file on the disk may
+   * also say `leader` and nothing else.
    */
   { readonly is: 'leader' | 'new' } | LeaderState | HealableState;
 
-/** A leader does not heal. Its recovery file serves when a sound database has lost its last writes. */
+/**
+ * The state of a leader. A leader does not heal, but uses its recovery file when a sound database has lost
+ * its last writes.
+ */
 export type LeaderState = { readonly is: 'leader'; readonly way: RejoinRoute } & LocalState;
 
 export type HealableState = (
@@ -26,14 +29,17 @@ export type HealableState = (
 ) &
   LocalState;
 
-/** The store's extension adds fields of its own. */
+/** The node's own state, which does not come from the grove. The store's extension adds fields of its own. */
 export type LocalState = {
   /** Long values to which the extension's fields refer, each once and by its hash. */
   readonly longValues?: { readonly [hash: string]: unknown };
   readonly operatorKeys: readonly OperatorKey[];
   /** The keys that a restore has suspended. */
   readonly unconfirmedKeys?: readonly string[];
-  /** The id that it showed with a token. With another one, the leader would refuse the machine as a copy. */
+  /**
+   * The id that the machine showed when it enrolled with a token. With any other id, the leader would refuse
+   * it as a copy.
+   */
   readonly machineId: string | null;
   readonly healing: Healing | null;
 };

@@ -13,7 +13,7 @@ import type { NodeStore } from '../node-store.ts';
 import type { LeaderState, LocalState } from './recovery-state.ts';
 
 export interface Incident {
-  /** Now, RFC 3339 UTC. */
+  /** The time of the incident, in RFC 3339 UTC. */
   readonly at: string;
   /** Differs between members, so that the same loss at the same moment gets another id on each. */
   readonly salt: string;
@@ -21,8 +21,8 @@ export interface Incident {
 
 // g[impl healing.lost-writes]
 /**
- * Can be repeated after a crash, because the database keeps its low
- * serial number until the next recovery file.
+ * Restores a leader's lost writes from its recovery file. It can be repeated after a crash, because the
+ * database keeps its low serial number until the next recovery file is written.
  */
 export function restoreLeader(store: NodeStore, recoveryState: LeaderState, at: string): void {
   // With this floor the leader signs no number a second time.
@@ -37,7 +37,9 @@ export function restoreLeader(store: NodeStore, recoveryState: LeaderState, at: 
 }
 
 // g[impl healing.floor]
-/** `seqMax`: the floor in the term of the recorded version. */
+/**
+ * Stores a floor at `seqMax` in the term of the recorded version, and makes the apps wait for that version.
+ */
 export function awaitVersion(store: NodeStore, rejoinRoute: RejoinRoute, seqMax: number): void {
   const { groveId, beginner, confirmed } = rejoinRoute;
   store.recording.keepFloor(floorAt(groveId, beginner, versionFrom(confirmed.line, seqMax)));
@@ -67,7 +69,7 @@ export function restoreKeys({ operatorKeys }: NodeStore, recoveryState: LocalSta
   operatorKeys.setUnconfirmed(recoveryState.unconfirmedKeys ?? []);
 }
 
-/** Twelve hex digits, for `dismiss`. */
+/** The id of an incident, twelve hex digits, by which an operator names it in `dismiss`. */
 export function incidentId({ at, salt }: Incident): string {
   return hashOf(JSON.stringify([at, salt])).slice(0, 12);
 }

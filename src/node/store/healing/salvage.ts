@@ -17,15 +17,19 @@ export interface Salvage {
 
 type Row = { readonly [column: string]: SqlValue };
 
-/** SQLite's default, which suits a file. */
+/** SQLite's default page size. The salvaged database uses it, because it is later written to a file. */
 const filePageBytes = 4_096;
 
 // g[impl healing.salvage]
-/** `damaged` is null when the database cannot be opened at all. */
+/**
+ * Copies the readable rows of `damaged` into a new database. Pass null if the database cannot be opened at
+ * all.
+ */
 export function salvage(damaged: SqlConnection | null): Salvage {
   using fresh = new SqlConnection({ path: ':memory:', pageBytes: filePageBytes });
   const migrations = shippedMigrations();
-  // The damage may have come with the reboot of an upgrade, so the rows are copied in their own schema.
+  // Copy the rows in the schema of the damaged database, and migrate afterwards. That schema may be old,
+  // because the damage may have come with the reboot of an upgrade.
   migrate(fresh, migrations.slice(0, damaged === null ? 0 : (readable(() => schemaVersion(damaged)) ?? 0)));
   fresh.pragma('foreign_keys = off');
   const whole = new Set(tablesOf(fresh).filter((table) => damaged && copyTable(damaged, fresh, table)));
@@ -92,7 +96,10 @@ function copyTable(damaged: SqlConnection, fresh: SqlConnection, table: string):
   return fresh.write(() => readable(() => select.each(copy))) !== null && isWhole;
 }
 
-/** SQLite does not notice damage in the last page of a long value. */
+/**
+ * Whether all JSON columns of a row can be parsed. SQLite itself does not notice damage in the last page of a
+ * long value.
+ */
 function hasWholeJson(row: Row): boolean {
   return Object.entries(row).every(
     ([column, text]) =>
@@ -100,7 +107,7 @@ function hasWholeJson(row: Row): boolean {
   );
 }
 
-/** Rows whose parent is lost, and mappings without their progress. */
+/** Deletes the rows whose parent row is lost, and the mappings that have lost their progress. */
 function deleteOrphans(fresh: SqlConnection): void {
   if (!tablesOf(fresh).includes('apps')) return;
   fresh.execute(`DELETE FROM grove_param_mappings WHERE app_name NOT IN (SELECT name FROM apps)

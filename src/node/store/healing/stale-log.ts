@@ -1,16 +1,17 @@
 /**
  * Tells a write-ahead log that belongs to its database from one that an earlier copy of the directory has
- * left.
+ * left behind.
  *
  * SQLite checks a log only against itself: its salts and checksums say nothing about the database file. So it
  * lays the pages of an old log over a newer file, and writes them into that file when a connection closes.
- * Here the database is read twice without a write: as the file alone, and with the log. A checkpoint flushes
- * the log before it touches the file, so no counter of a sound file is ahead of its own log. And after an
- * orderly stop, which the recovery file notes, the next start raises the recovery file's serial before it
- * answers anybody.
  *
- * What must always hold: the log of a killed process or a power cut is `own`, also when a checkpoint has left
- * the file half written.
+ * To detect this, the database is read twice without a write: once as the file alone, and once with the log.
+ * A checkpoint flushes the log before it touches the file, so no counter of a sound file is ahead of its own
+ * log. An orderly stop is noted in the recovery file, and the next start raises the recovery file's serial
+ * number before it answers anybody.
+ *
+ * What must always hold: the log that a killed process or a power cut leaves is judged `own`, even if a
+ * checkpoint has left the file half written.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -28,13 +29,17 @@ import { type RecoveryFile, readRecoveryFile } from './recovery-file.ts';
 import { isHealable } from './recovery-state.ts';
 
 /**
- * `stale`: the file alone is sound, and as new as the recovery file. `doubtful`: the two do not fit, and
- * either may have writes that the other lacks.
+ * `own`: the log belongs to the database. `stale`: the database file alone is sound, and as new as the
+ * recovery file. `doubtful`: the log and the file do not match, and either may have writes that the other
+ * lacks.
  */
 type LogVerdict = 'own' | 'stale' | 'doubtful';
 
 const counterNames = ['serial', 'schema', 'event', 'audit'] as const;
-/** Numbers that never fall. A missing one is NaN, which is neither below nor above another. */
+/**
+ * The counters of a database, which never fall. A missing one is NaN, which is neither below nor above
+ * another.
+ */
 type Counters = { readonly [Name in (typeof counterNames)[number]]: number };
 
 const keptLogPrefix = `${logName}.stale-`;
@@ -42,12 +47,12 @@ const asidePrefix = 'log-check-';
 
 // g[impl healing.stale-log]
 /**
- * Before a node opens its database: sets a stale log aside. In doubt it throws `corrupt`, unless the node
- * heals what the log may spoil.
+ * Sets a stale log aside, before a node opens its database. A doubtful log throws `corrupt`, unless the node
+ * is one that can heal any damage that the log causes.
  */
 export function settleLog(directory: string, recoveryFile: RecoveryFile | null, warn?: StoreLog): void {
   const path = join(directory, logName);
-  // A process that was killed while it judged the log has left its directory.
+  // Delete the scratch directories of processes that were killed while they judged the log.
   wrapErrors(directory, () => deleteAll(directory, asidePrefix));
   const verdict = judgeLog(directory, recoveryFile);
   if (verdict === 'own') return;
@@ -65,12 +70,12 @@ export function settleLog(directory: string, recoveryFile: RecoveryFile | null, 
 }
 
 /**
- * Changes neither file. Only for a process that does not have the database open. Throws `StoreError` when the
- * disk does not deliver the files.
+ * Judges whether the log belongs to the database, and changes neither file. Call it only in a process that
+ * does not have the database open. Throws `StoreError` when the disk cannot read the files.
  */
 export function judgeLog(directory: string, recoveryFile: RecoveryFile | null): LogVerdict {
   const path = join(directory, databaseName);
-  // SQLite would delete the log of an empty file.
+  // Do not open an empty database file, because SQLite would delete its log.
   const hasBoth = () => statSync(path, { throwIfNoEntry: false })?.size && hasLogHeader(directory);
   if (!withRereads(() => wrapErrors(path, hasBoth)) || compare(directory, recoveryFile) === 'own')
     return 'own';
@@ -82,8 +87,8 @@ export function judgeLog(directory: string, recoveryFile: RecoveryFile | null): 
 
 function compare(directory: string, recoveryFile: RecoveryFile | null): LogVerdict {
   const { serial = Number.NaN, isClosed = false } = recoveryFile ?? {};
-  // The file comes first. A node in a container runs under a pid that is unknown here, and its checkpoint
-  // must not put the file ahead.
+  // Read the file alone first. A node may be running unnoticed in a container, and a checkpoint between the
+  // two reads must not make the file look newer than its log.
   const alone = unlessUnreadable(() => readFileAlone(directory));
   const replayed = unlessUnreadable(() => readCounters(join(directory, databaseName)));
   if (alone === null) return isClosed && (replayed === null || replayed.serial < serial) ? 'doubtful' : 'own';
@@ -104,10 +109,14 @@ function deleteAll(directory: string, prefix: string): void {
     if (name.startsWith(prefix)) rmSync(join(directory, name), { recursive: true, force: true });
 }
 
-/** For a program that opens the database of a node. A running node has judged its log at its start. */
+/**
+ * Throws `corrupt` if the log does not belong to the database. It is meant for other programs that open a
+ * node's database, and skips a running node, which judged its log at its start.
+ */
 export function refuseStaleLog(directory: string): void {
   const recoveryFile = readRecoveryFile(directory);
-  // A copy has the pid of the original, which may be that of any process here.
+  // After a clean stop the pid file is not believed. A copied directory has the pid of the original, which
+  // may belong to any process here.
   if (!recoveryFile?.isClosed && runningPid(directory) !== null) return;
   const verdict = judgeLog(directory, recoveryFile);
   if (verdict !== 'own') throw logError(directory, verdict);
@@ -122,7 +131,10 @@ function logError(directory: string, verdict: Exclude<LogVerdict, 'own'>): Store
   return new StoreError('corrupt', message, { details: { path, log: verdict } });
 }
 
-/** SQLite finds a log by the name of the database, so the file is read under a second name. */
+/**
+ * Reads the counters of the database file without its log. SQLite finds a log by the name of the database, so
+ * the file is read under a second name.
+ */
 function readFileAlone(directory: string): Counters {
   return wrapErrors(directory, () => {
     const aside = mkdtempSync(join(directory, asidePrefix));
@@ -152,7 +164,10 @@ function readCounters(path: string): Counters {
   };
 }
 
-/** Pages of two states of a database can cause any error of SQLite. */
+/**
+ * Returns null if the read fails with any error of SQLite. A mix of pages from two states of a database can
+ * cause any of them.
+ */
 function unlessUnreadable(read: () => Counters): Counters | null {
   return unlessFailing(() => withRereads(read), isSqliteError);
 }
