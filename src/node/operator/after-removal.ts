@@ -1,6 +1,6 @@
 /**
- * What follows every revocation, also one by `--replace`: the ways by which the machine could come back are
- * closed or named.
+ * The steps after every revocation, including one by `--replace`. They close the ways by which the machine
+ * could come back, or name them to the operator.
  */
 
 import type { Named } from '../../support/text/index.ts';
@@ -11,7 +11,10 @@ import type { AfterRemoval } from './results.ts';
 import { recordAudit } from './who-asked.ts';
 
 // g[impl removal.token] g[impl removal.recovery-key-origin]
-/** Returns the answer with the fields and notes about the removed members. */
+/**
+ * Withdraws the tokens of the removed members, unless `keepsToken` is set. Returns the answer with added
+ * fields and notes about those members.
+ */
 export function afterRemoval<Answer extends { readonly notes?: readonly string[] }>(
   call: MethodCall,
   removed: readonly Named[],

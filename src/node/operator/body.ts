@@ -1,5 +1,5 @@
 /**
- * One whole message over one half of a stream: how a request or an answer is read to its end, and written.
+ * Reads and writes the body of a request or an answer. Each body takes up one whole direction of a stream.
  */
 import { closeCodes } from '../protocol/index.ts';
 import type { Result } from '../protocol/types.ts';
@@ -17,8 +17,8 @@ export interface BodyOptions {
 }
 
 /**
- * Opens `stream`. After `received` has settled, whatever else arrives is thrown away, so that the answer to
- * an oversized request still reaches a client that is busy sending it.
+ * Opens `stream`, and reads one body from it. Whatever arrives after `received` has settled is thrown away,
+ * so that the answer to an oversized request still reaches a client that is busy sending it.
  */
 export class Body {
   /** All bytes that the other side sent, or the reason why some are missing. */
@@ -27,7 +27,7 @@ export class Body {
   readonly #options: BodyOptions;
   readonly #deadline: unknown;
   readonly #arrived = new ByteQueue();
-  /** Set until what is to be received is settled. */
+  /** Resolves `received`. It is null once that has happened. */
   #settle: ((result: Result<Uint8Array, BodyFailure>) => void) | null = null;
   #broken = false;
   #peerEnded = false;
@@ -53,8 +53,8 @@ export class Body {
   }
 
   /**
-   * Queues everything, waiting for room as needed, and finishes our side. False: the stream broke off
-   * or took too long. A peer that has not finished its side after another `deadlineMs` is reset.
+   * Queues all bytes, waiting for room as needed, and finishes our side. Returns false if the stream broke
+   * off or took too long. A peer that has not finished its side after another `deadlineMs` is reset.
    */
   async send(bytes: Uint8Array, deadlineMs: number): Promise<boolean> {
     const { timers } = this.#options;
@@ -102,7 +102,7 @@ export class Body {
     this.#wakeWriter?.();
   }
 
-  /** Only the first call counts. */
+  /** Settles `received`. Later calls have no effect. */
   #finish(result: Result<Uint8Array, BodyFailure>): void {
     this.#options.timers.clearTimeout(this.#deadline);
     this.#settle?.(result);

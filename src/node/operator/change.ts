@@ -14,7 +14,7 @@ import type { Changed, Dismissed, Joined, MemberListChanged } from './results.ts
 import { watchReaders } from './secret-readers.ts';
 import type { GroveCommand, PublishableChange, ServedNode } from './served-node.ts';
 
-/** The node, and who asks it. An embedding program has no key and so no role. */
+/** The node, and the caller of a method. An embedding program has no key, and therefore no role. */
 export type Caller<Node extends ServedNode = ServedNode> = Pick<MethodCall<Node>, 'node' | 'actor'> &
   Partial<Pick<MethodCall, 'role' | 'key' | 'keys' | 'enrolment'>>;
 
@@ -44,7 +44,8 @@ export type ChangeOptions = Accepting & {
 };
 
 /**
- * `checked`: the objections of the caller's own checks. `secretValues`: in the order of the change's
+ * Publishes a change unless a guard refuses it, and returns the `answered` fields of the result. `checked`
+ * has the objections that the caller's own checks found. `secretValues` are in the order of the change's
  * `secrets`.
  */
 export async function change<Field extends string>(
@@ -83,8 +84,9 @@ export async function change<Field extends string>(
 
 // g[impl leader.copied]
 /**
- * A change may wait while a copied leader catches up, which suspends its key or ends its token. So it is
- * tried on the copy's version first.
+ * Sends a change for a remote key or a token, on a leader that may be an outdated copy. The change may have
+ * to wait while the leader catches up, and catching up suspends that key or ends that token. So the change
+ * first expects the copy's version, and is sent again only if the copy turns out not to be outdated.
  */
 export async function unlessOutdated<Value>(
   { store, system }: ServedNode,
@@ -102,7 +104,10 @@ export async function unlessOutdated<Value>(
   return isOvertaken && now !== null && !now.isOutdated ? send(command) : outcome;
 }
 
-/** A change that has the message already stays the same object, by which the publisher finds its preview. */
+/**
+ * Adds the operator's message to a change. A change that already has the message is returned as the same
+ * object, because the publisher finds its preview by that object.
+ */
 export function withMessage<Wanted extends Change>(wanted: Wanted, { message = '' }: ChangeOptions): Wanted {
   return message === '' || message === wanted.message ? wanted : { ...wanted, message };
 }
@@ -117,8 +122,8 @@ function withdrawsGrant({ node }: Caller, wanted: Change): boolean {
 
 // i[impl guards.listed]
 /**
- * A change that one of `objections` stops never reaches the publisher, so its refusal also lists what the
- * publisher would object.
+ * Builds the refusal for a change that one of `objections` stops. Such a change never reaches the publisher,
+ * so the refusal also lists the objections that the publisher would have.
  */
 async function refuseGuarded(
   { node }: Caller,
@@ -136,7 +141,8 @@ async function refuseGuarded(
 }
 
 /**
- * Answers with the named fields only: what a method returns is fixed, what a node tells its surface is not.
+ * Executes a command, and answers with the named fields only. A method's result is a fixed contract, whereas
+ * the fields that the node's actors return may change.
  */
 export async function execute<Field extends string>(
   call: Caller,
@@ -150,7 +156,7 @@ export async function execute<Field extends string>(
 }
 
 // i[impl grove.not-leader]
-/** Only the leader publishes: on another node, the refusal names the leader. */
+/** Adds the leader's label to a refusal that says that this node is not the leader. */
 export function namingTheLeader<Outcome extends Result<unknown, Refusal>>(
   call: Pick<Caller, 'node'>,
   outcome: Outcome,
@@ -167,8 +173,8 @@ export function namingTheLeader<Outcome extends Result<unknown, Refusal>>(
 const membersPerTurnMax = 500;
 
 /**
- * In a large grove, the work for a request and the making of its answer each take tens of milliseconds, so
- * links and timers get a turn in between.
+ * Lets links and timers have a turn after work on a long list of members. In a large grove, handling a
+ * request and building its answer each take tens of milliseconds.
  */
 export async function pauseAfter(judged: readonly unknown[]): Promise<void> {
   if (judged.length > membersPerTurnMax) await setTimeout();

@@ -32,8 +32,8 @@ export interface OperatorClient {
   /** The node's release, once a result has named it. */
   release(): string | null;
   /**
-   * One request. The node's own `error` comes back as the reason; throws `OperatorError` when there is no
-   * answer at all.
+   * Sends one request. If the node answers with an `error`, that is the result's reason. Throws
+   * `OperatorError` when there is no answer at all.
    */
   request(
     method: string,
@@ -42,9 +42,9 @@ export interface OperatorClient {
     signal?: AbortSignal,
   ): Promise<Result<Json, Refusal>>;
   /**
-   * Events after `since` (null: only new ones), in order, until `close` is called or the connection ends.
-   * `onEvent` gets each line as it is, gaps included. With `follow: false` only what the node has kept. One
-   * subscription a connection.
+   * Delivers the events after `since` in order, until `close` is called or the connection ends. With null it
+   * delivers only new events, and with `follow: false` only stored ones. `onEvent` gets each line as it is,
+   * including gaps. A connection can have one subscription at a time.
    */
   subscribe(
     since: string | null,
@@ -59,7 +59,10 @@ export interface OperatorClient {
 }
 
 export interface EventSubscription {
-  /** The subscription delivers events after this id. A reader without events resumes from it. */
+  /**
+   * The subscription delivers the events after this id. A reader that has not received any event yet resumes
+   * from it.
+   */
   readonly since: string;
   /** Resolves after the last event. */
   readonly ended: Promise<void>;
@@ -69,25 +72,32 @@ export interface EventSubscription {
 export interface ConnectOptions {
   readonly endpoint: Endpoint;
   readonly address: string;
-  /** The node that must answer. */
+  /** The fingerprint of the node that must answer. */
   readonly fingerprint: string;
-  /** Default: the operator interface. */
+  /** The protocol to ask for. The default is the operator interface. */
   readonly alpn?: string;
   readonly connectTimeoutMs?: number | undefined;
   /** Time-out of one answer. */
   readonly answerTimeoutMs?: number;
   readonly timers?: Timers;
-  /** The system's user who asks, for a node on the same machine. */
+  /** The name of the system user who sends the requests, for a node on the same machine. */
   readonly user?: string;
-  /** Throws `node_too_old` for a release that `isTooOld`, before any request that could change something. */
+  /**
+   * If the node's release is too old, the client throws `node_too_old` before any request that could change
+   * something.
+   */
   readonly refusesOld?: boolean;
 }
 
-/** Whichever node answers: only for requests that are sealed, and answers that are signed. */
+/**
+ * Options to connect to whichever node answers. That is safe only for sealed requests with signed answers.
+ */
 type ConnectToAnyOptions = Omit<ConnectOptions, 'fingerprint'> & { readonly fingerprint: null };
 type Connected = Omit<ConnectOptions, 'fingerprint'>;
 
-/** A join tries several addresses and may take this long. */
+/**
+ * How long the client waits for an answer by default. A join tries several addresses, and may take this long.
+ */
 const answerTimeoutMsDefault = 90_000;
 /**
  * Most commands begin with one of these methods. They change nothing, so their own answer can tell the node's
@@ -103,8 +113,8 @@ const firstReads = [
 ];
 
 /**
- * Connects over an endpoint the caller keeps. Throws `OperatorError`. The node accepted the key once it has
- * answered.
+ * Connects over an endpoint that the caller owns. Throws `OperatorError`. Only an answer to a request shows
+ * that the node has accepted the key.
  */
 export function connectOver(options: ConnectOptions | ConnectToAnyOptions): Promise<OperatorClient> {
   const { endpoint, address, fingerprint } = options;
@@ -127,7 +137,7 @@ export function connectOver(options: ConnectOptions | ConnectToAnyOptions): Prom
 function clientOn(connection: Connection, options: Connected): OperatorClient {
   let reader: LineReader | null = null;
   let over: OperatorError | null = null;
-  /** Takes the stream of the feed that is being opened; null for a stream when the connection has closed. */
+  /** Receives the stream of the feed that is being opened, or null if the connection closes first. */
   let takeFeed: ((feed: LineStream | null) => void) | null = null;
   let openingFeed: Promise<unknown> = Promise.resolve();
   const closed = new Promise<OperatorError>((resolve) => {
@@ -164,7 +174,8 @@ function clientOn(connection: Connection, options: Connected): OperatorClient {
     }
     const envelope = { method, actor, user: options.user, accept: acceptFor(method), params };
     const answer = await send(envelope, signal);
-    // A refusal names no release, and its cause may be the node's age.
+    // After a refusal, ask for the node's release. The refusal does not name it, and its cause may be that
+    // the node is too old.
     if (!isAccepted) await ping();
     const withKnownGuards = answer.ok ? null : withoutNewerGuard(params, answer.reason.details?.field);
     return withKnownGuards === null ? answer : request(method, withKnownGuards, actor, signal);
@@ -184,7 +195,7 @@ function clientOn(connection: Connection, options: Connected): OperatorClient {
     }
   }
   return {
-    // One at a time, because a stream does not say which request it answers.
+    // Open feeds one at a time, because a stream does not say which request it answers.
     openFeed: () => {
       const opened = openingFeed.then(openFeed, openFeed);
       openingFeed = opened;
@@ -224,22 +235,23 @@ function clientOn(connection: Connection, options: Connected): OperatorClient {
 
 // i[impl guards.older-node]
 /**
- * A node refuses the code of a guard that its release lacks, and so has nothing to lift. Null for any other
- * refusal, such as a mistyped code.
+ * Removes a guard that the node does not know from `accept`, so that the request can be repeated. An older
+ * node refuses the code of such a guard, although it has nothing to lift. Returns null for any other refusal,
+ * such as that of a mistyped code.
  */
 function withoutNewerGuard(params: Json, refusedField: Json | undefined): { [key: string]: Json } | null {
   if (!isObject(params) || !Array.isArray(params.accept)) return null;
   const { accept, ...others } = params;
   const isKnown = (code: Json | undefined) => guardCodes.some((known) => known === code);
-  // Its method may have no guard at all.
+  // An older node may refuse the whole field `accept`, because the method has no guards in its release.
   if (refusedField === 'accept' && accept.every(isKnown)) return others;
   const code = accept.find((_code, index) => refusedField === `accept.${index}`);
   return isKnown(code) ? { ...others, accept: accept.filter((other) => other !== code) } : null;
 }
 
 /**
- * Only the previous release works beside this one. An older leader would pass changes that this one's guards
- * refuse.
+ * Whether a node's release is too old for this client. An older leader would let changes pass that this
+ * release's guards refuse.
  */
 function isTooOld(release: string | null): boolean {
   const [major, minor = 0] = (release ?? '0').split('.').map(Number);
@@ -297,8 +309,8 @@ async function requestOn(
 const streamPollMs = 10;
 
 /**
- * After a burst of requests, a connection has to wait for further streams. Nothing is sent yet, so no failure
- * is `lost`.
+ * Waits until the connection allows another stream, which it may not after a burst of requests. Nothing has
+ * been sent yet, so a failure is never reported as `lost`.
  */
 async function laterStream(connection: Connection, deadlineMs: number, options: Sending): Promise<Stream> {
   const { timers = backgroundTimers, signal } = options;
@@ -329,8 +341,8 @@ async function lateReason(options: Sending): Promise<OperatorError> {
 
 // i[impl client.answers]
 /**
- * Checks the form of an answer, even though the node is authenticated. `onResult` gets what a result says of
- * the node.
+ * Parses an answer, and checks its form even though the node is authenticated. For a result, `onResult` is
+ * told the node's release and whether it accepts gzip.
  */
 export function parseAnswer(
   bytes: Uint8Array,

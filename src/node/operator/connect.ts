@@ -1,6 +1,6 @@
 /**
- * Connecting from outside a node: an endpoint of one's own for one connection, and the probe of a node not
- * met before.
+ * Connects to a node from a program that is not a node, over an endpoint that is made for the connection.
+ * Also probes the fingerprint of an unknown node.
  */
 
 import { ownInterfaces } from '../../support/files/index.ts';
@@ -10,9 +10,12 @@ import type { Endpoint } from '../transport/types.ts';
 import { type ConnectOptions, connectOver, type OperatorClient } from './client.ts';
 
 export interface ConnectOperatorOptions extends Omit<ConnectOptions, 'endpoint'> {
-  /** The key to sign with. */
+  /** The key with which the client authenticates itself. */
   readonly identity: Identity;
-  /** An endpoint with that key, which the caller closes. Without it, one is created for this connection. */
+  /**
+   * An endpoint that uses the key of `identity`, and that the caller closes. Without it, one is created for
+   * this connection.
+   */
   readonly endpoint?: Endpoint;
 }
 
@@ -21,7 +24,10 @@ export interface ClosableOperatorClient extends OperatorClient {
   dispose(): Promise<void>;
 }
 
-/** Throws `OperatorError`. The node has accepted the key once it answered a request. */
+/**
+ * Connects to a node. Throws `OperatorError`. Only an answer to a request shows that the node has accepted
+ * the key.
+ */
 export async function connectOperator(options: ConnectOperatorOptions): Promise<ClosableOperatorClient> {
   const { identity, address, endpoint: given } = options;
   const endpoint =

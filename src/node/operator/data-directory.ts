@@ -14,14 +14,16 @@ import { fingerprintFileName } from '../transport/index.ts';
 import { OperatorError } from './operator-error.ts';
 import { isService, startService, serviceDirectory as systemDirectory } from './service.ts';
 
-/** The node writes a few lines into each of these files. */
+/**
+ * The largest size that is read of a file in the data directory. The node writes only a few lines into each.
+ */
 const nodeFileBytesMax = 65_536;
 
 export const addressFileName = 'oi.address';
-/** Exists once a node without the option `listen` was told to join another machine. */
+/** This file exists once a node without the option `listen` has been told to join another machine. */
 export const listenEverywhereFileName = 'listen-everywhere';
 export const localKeyFileName = 'local.key';
-/** The address of the inspector's page with its token, while the node serves it. */
+/** This file holds the address of the inspector's page with its token, while the node serves the page. */
 export const inspectorUrlFileName = 'inspector.url';
 
 export type Environment = { readonly [name: string]: string | undefined };
@@ -32,7 +34,7 @@ export type Environment = { readonly [name: string]: string | undefined };
  * other users.
  */
 export function defaultDataDirectory(environment: Environment, userId: number | undefined): string {
-  // A file of variables that Windows saved leaves a carriage return at the end of each.
+  // Strip the carriage return that is left on each value when a file of variables was saved on Windows.
   const named = environment.SEEDLING_DATA_DIR?.replace(/\r$/, '');
   if (named !== undefined && named !== '') return named;
   if (userId === 0) return systemDirectory;
@@ -43,8 +45,8 @@ export function defaultDataDirectory(environment: Environment, userId: number | 
 }
 
 /**
- * `$XDG_STATE_HOME/seedling`: the user's own key and known hosts. Throws `OperatorError` without a home;
- * `remedy` ends its message.
+ * The directory of the user's own key and known hosts, `$XDG_STATE_HOME/seedling`. Throws `OperatorError` if
+ * the user has no home directory, and `remedy` is then the end of the message.
  */
 export function userStateDirectory(
   environment: Environment,
@@ -58,7 +60,10 @@ export function userStateDirectory(
   return join(home, '.local', 'state', 'seedling');
 }
 
-/** Throws `OperatorError` when no node has ever run there, or the file is not its. */
+/**
+ * Reads the fingerprint of the node in a data directory. Throws `OperatorError` if no node has ever run
+ * there, or if the file holds no fingerprint.
+ */
 export function readNodeFingerprint(directory: string): string {
   const fingerprint = readNodeFile(directory, fingerprintFileName).trim();
   if (isFingerprint(fingerprint)) return fingerprint;
@@ -95,7 +100,10 @@ export function readInspectorUrl(directory: string): string {
   }
 }
 
-/** A wildcard address is one to listen on; from this machine it is reached over loopback. */
+/**
+ * Converts a listening address to one that this machine can dial. A wildcard cannot be dialled, so it becomes
+ * the loopback address.
+ */
 function dialableHere(text: string): string | null {
   const address = parseAddress(text);
   if (address === null) return null;
@@ -104,7 +112,8 @@ function dialableHere(text: string): string | null {
 }
 
 /**
- * Where IPv6 is switched off, `::1` is missing. A socket can still listen on `[::]` there, and serves IPv4.
+ * Whether the machine has the address `::1`, which is missing where IPv6 is switched off. A socket can still
+ * listen on `[::]` there, and serves IPv4.
  */
 export function hasIpv6(): boolean {
   return Object.values(ownInterfaces()).some((all) => all?.some(({ address }) => address === '::1'));
@@ -135,7 +144,7 @@ export function unreadable(
   const code = (cause as NodeJS.ErrnoException).code;
   if (code === 'ENOENT') {
     if (isService(directory)) return `no node is running in ${directory}: ${startService}`;
-    // Only root looks at the service's node by default.
+    // A user other than root may have meant the service's node, which only root uses by default.
     if (!existsSync(directory) && existsSync(serviceDirectory))
       return `no node is running in ${directory}. The node of this machine has its data in ${serviceDirectory}: for that one, run this with sudo and without --data-dir`;
     return (

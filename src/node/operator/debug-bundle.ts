@@ -1,13 +1,16 @@
 /**
- * The archive for a bug report, made of a node's answers: how the node stands, and no values of params.
- * `seedling-ctl debug bundle` and the page write the same.
+ * Builds the archive for a bug report from a node's answers. It describes the node's state, and contains no
+ * values of params. `seedling-ctl debug bundle` and the page write the same archive.
  */
 
 import { gzipSync } from 'node:zlib';
 import type { Json } from '../protocol/types.ts';
 import type { DebugReport, HistoryEntry, ParamStatus, Plain } from './results.ts';
 
-/** The results of these methods; null for one that was refused, as outside a grove. */
+/**
+ * The results of the methods that a bundle calls. A result is null if its method was refused, for example
+ * outside a grove.
+ */
 export interface BundleAnswers {
   readonly debug: { readonly [field: string]: Json };
   readonly ping: Json;
@@ -18,11 +21,11 @@ export interface BundleAnswers {
   readonly history: Json;
   /** Clock readings of the process that collects the bundle. */
   readonly clock: { readonly [field: string]: Json };
-  /** The newest, oldest first. */
+  /** The node's newest events, oldest first. */
   readonly events: readonly Json[];
 }
 
-/** Events in a bundle, the newest. */
+/** How many of the newest events a bundle contains. */
 export const bundleEventsMax = 500;
 
 interface ArchiveFile {
@@ -77,7 +80,10 @@ function withoutValue({ value, ...param }: Param): Json {
   return { ...param, value_bytes: Buffer.byteLength(value) };
 }
 
-/** Of who asked for it only the name: the rest is a key or a session. */
+/**
+ * Removes the values from a version's entry. Only the name of its actor is kept, because the other fields
+ * identify a key or a session.
+ */
 function withoutValues({ seq, created_at, received_at, actor = null, changes }: Version): Json {
   const by = actor === null ? null : { display: actor.display };
   const named = changes.map((change) => {

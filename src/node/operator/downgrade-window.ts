@@ -19,7 +19,10 @@ export function mayGoBack(dataDir: string): boolean {
   return existsSync(join(dataDir, fileName));
 }
 
-/** Null while nothing can take the node's data back. */
+/**
+ * Returns the problem `may-go-back` while an upgrade may still put the node's earlier data back, and null
+ * otherwise.
+ */
 export function downgradeWindowProblem({ dataDir }: NodeView): Problem | null {
   if (dataDir === undefined) return null;
   const path = join(dataDir, fileName);

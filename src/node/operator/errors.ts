@@ -1,4 +1,6 @@
-/** The table of refusals of the operator interface. `docs/reference/errors.md` is held to it by a test. */
+/**
+ * The table of refusals of the operator interface. A test checks that `docs/reference/errors.md` matches it.
+ */
 import type { ErrorCode } from '../protocol/types.ts';
 
 // i[impl errors.codes]

@@ -56,7 +56,8 @@ export function streamEvents(
       return wanted.follow;
     }
     const line = eventLine(delivery);
-    // A refused line waits here, so it counts as taken: the next delivery comes after `pull`.
+    // A line that the stream has no room for waits here, and counts as delivered. The next delivery comes
+    // after `pull`.
     if (!stream.write(line)) waiting = line;
     return waiting === null;
   });
@@ -67,14 +68,15 @@ export function streamEvents(
 
 // i[impl events.gap]
 /**
- * An event with its data beside its fixed fields, or the gap that says which events the reader will not get.
+ * Encodes the line for an event, with its data beside its fixed fields. For a gap, the line says which events
+ * the reader will not get.
  */
 function eventLine(delivery: Exclude<EventDelivery, { kind: 'caught-up' }>): Uint8Array {
   if (delivery.kind === 'gap') return line({ type: 'gap', from: delivery.from, to: delivery.to });
   const { id, type, timestamp, actor: asked, data } = delivery.event;
   const { actor, user } = whoAsked(asked ?? null);
   const by = { ...(actor === null ? {} : { actor }), ...(user === null ? {} : { user }) };
-  // Data may not pass itself off as one of the fixed fields.
+  // Drop the fields of the data that would overwrite one of the fixed fields.
   const { id: _id, type: _type, timestamp: _timestamp, actor: _actor, user: _user, ...rest } = data;
   return line({ id, type, timestamp, ...by, ...rest });
 }

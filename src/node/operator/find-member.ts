@@ -9,7 +9,7 @@ import { entriesDown } from './read-history.ts';
 import type { ServedNode } from './served-node.ts';
 
 // i[impl grove.member-names]
-/** `text` is its label, its fingerprint, or the beginning of its fingerprint. */
+/** Finds a member by its label, its fingerprint, or the beginning of its fingerprint. */
 export function findMember(node: NodeView, text: string): Result<Named, Refusal> {
   const members = namedMembers(node);
   return members.ok ? findNamed(text, members.value, '`members`') : members;
@@ -17,8 +17,8 @@ export function findMember(node: NodeView, text: string): Result<Named, Refusal>
 
 // i[impl grove.invite-revoked]
 /**
- * Finds a member that was revoked within the last day, whose whole fingerprint no list shows any more. A
- * label means the member that had it last, and not one that this member had replaced.
+ * Finds a member that was revoked within the last day, whose whole fingerprint no list shows any more. If
+ * several revoked members had the same label, it means the one that had it last.
  */
 export function findRevoked(node: ServedNode, text: string): Result<Named, Refusal> {
   const revoked = node.memberStates().filter(({ state }) => state === 'revoked');
@@ -32,8 +32,8 @@ function isSameLabel(one: Named, other: Named): boolean {
 }
 
 /**
- * The former label of a renamed member is left out: a file that still has it would take that member out of
- * its groups.
+ * Lists the lower-case labels and the fingerprints of revoked members. The former label of a renamed member
+ * is left out, because a file that still has that label would take the member out of its groups.
  */
 export async function revokedNames(parts: NodeView): Promise<readonly string[]> {
   const present = new Set(currentPayload(parts)?.members.map(({ fp }) => fp));

@@ -1,6 +1,6 @@
 /**
  * Finds a member or a key by the name that an operator typed. The command line loads this file too, so it
- * needs no schema.
+ * imports no schemas.
  */
 
 import { findByName, type Named } from '../../support/text/index.ts';

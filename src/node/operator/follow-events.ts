@@ -7,16 +7,16 @@ import { OperatorError, type OperatorFailure } from './operator-error.ts';
 import { pause } from './pause.ts';
 
 interface Following {
-  /** The id after which the events begin. Null: only new ones. */
+  /** The id after which the events begin, or null for new events only. */
   readonly since: string | null;
-  /** False: only the events that the node has kept. */
+  /** When false, only the node's stored events are read. */
   readonly follow: boolean;
-  /** How long the node may stay away. */
+  /** How long to wait for the node to come back after the connection is lost. */
   readonly waitMs: number;
   readonly signal: AbortSignal | undefined;
   reconnect(): Promise<OperatorClient>;
   onEvent(event: EventLine): void;
-  /** `after` is the id after which the events begin. */
+  /** Called after each subscription, with the id after which its events begin. */
   onSubscribed?(after: string): void;
   onLost?(error: OperatorError): void;
 }
@@ -31,8 +31,9 @@ const retryMs = 500;
 const passing: readonly OperatorFailure[] = ['unreachable', 'lost', 'local_files'];
 
 /**
- * Each new connection resumes after the last event. Null when the events or the signal have ended it. Throws
- * if the node stays away.
+ * Delivers events, and resumes after the last one whenever the connection is lost. Returns the node's
+ * refusal, or null when the events have ended or the signal has aborted. Throws if the node does not come
+ * back in time.
  */
 export async function followEvents(first: OperatorClient, following: Following): Promise<Refused | null> {
   const { follow, signal } = following;
@@ -66,7 +67,10 @@ export async function followEvents(first: OperatorClient, following: Following):
   return null;
 }
 
-/** The node restarts, or it is gone: then why the connection was lost is the error. Null after the signal. */
+/**
+ * Subscribes again once the node has restarted. If the node does not come back in time, throws the error with
+ * which the connection was lost. Returns null when the signal aborts.
+ */
 async function afterRestart(
   { waitMs, signal, onLost }: Following,
   lost: OperatorError,

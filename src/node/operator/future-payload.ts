@@ -5,8 +5,8 @@ import type { ParkedPayload } from '../ports/index.ts';
 import type { NodeView } from './node-view.ts';
 
 /**
- * The newest payload of the leader that is dated in the future of this node's clock, and waits for its time.
- * Null also for an unreadable store, which is a problem of its own.
+ * The newest payload that is dated in the future of this node's clock, and waits for its time. Null if there
+ * is none, and also if the store is unreadable, which is reported as a problem of its own.
  */
 export function futurePayload({ store }: Pick<NodeView, 'store'>): ParkedPayload | null {
   const parked = whenStoreFails(

@@ -28,14 +28,14 @@ export function stateOf({ system }: View): GroveState {
       : 'following';
 }
 
-/** Null outside a grove. */
+/** The payload in force, or null outside a grove. */
 export function currentPayload({ system }: View): Payload | null {
   const { membership } = system;
   const cached = membership === null ? null : system.cache.get(membership.version);
   return cached === null ? null : cached.payload;
 }
 
-/** Links that both sides greeted on, by fingerprint. */
+/** The links on which both sides have said hello, by the peer's fingerprint. */
 export function connectedPeers({ system }: View) {
   const { links } = noticesOf(system.supervisor.system).links;
   const greeted = Object.values(links).filter(({ greetedAt }) => greetedAt !== null);
@@ -65,7 +65,10 @@ export function spokenOver({ system }: View, linkId: string): number | null {
   return peer?.getSnapshot().context.hello?.protocol_version ?? null;
 }
 
-/** By number, or a set-aside one by the beginning of its hash. Default: the one in force. */
+/**
+ * Finds a version by its number, or a set-aside one by the beginning of its hash. The default is the version
+ * in force.
+ */
 export function wantedVersion(node: NodeView, seq?: number | string): Result<Payload, Refusal> {
   const current = currentPayload(node);
   if (current === null) return refusalOf('no-grove');
@@ -74,14 +77,14 @@ export function wantedVersion(node: NodeView, seq?: number | string): Result<Pay
   return stored.ok ? { ok: true, value: payloadView(stored.value.signed.payload) } : stored;
 }
 
-/** The version in force, refused on a node that does not lead. */
+/** Returns the version in force, or a refusal if this node is not the leader. */
 export function ledVersion(node: NodeView): Result<Payload, Refusal> {
   const current = wantedVersion(node);
   const leader = current.ok ? current.value.leader_fp : node.ownFingerprint;
   return leader === node.ownFingerprint ? current : refusalOf('not-leader', leader);
 }
 
-/** Like `wantedVersion`, as it was signed. */
+/** Finds a version like `wantedVersion`, and returns it with its signature. */
 export function signedPayloadOf(
   { system, store }: NodeView,
   seq?: number | string,

@@ -5,17 +5,17 @@
 import { promisify } from 'node:util';
 import { constants, gunzipSync, gzip, gzipSync } from 'node:zlib';
 
-/** Their answers list members for a wait, or hashes for an upload. */
+/** The methods whose answers are long lists, of members for a wait or of hashes for an upload. */
 const listingMethods = ['/grove/rollout', '/grove/rollout/change', '/grove/trial', '/grove/sources/begin'];
 /**
- * They carry base64 of bytes that are sealed or packed. Huffman coding undoes the base64, and a search for
- * repeats would find none.
+ * The methods that carry sealed or packed bytes as base64. Huffman coding alone undoes the growth from
+ * base64, and a search for repeats would find none.
  */
 const bulkMethods = ['/grove/sources/put', '/grove/run/pass'];
 const bulkCoder = { strategy: constants.Z_HUFFMAN_ONLY };
-/** A shorter text fits in one packet. */
+/** A text of up to this size is not compressed, because it fits into one packet. */
 const plainBytesMax = 1_000;
-/** No JSON text begins with it. */
+/** The first byte of gzip. No JSON text begins with it. */
 const gzipFirstByte = 0x1f;
 
 // i[impl request.gzip]
@@ -28,15 +28,15 @@ export function packRequest(method: string, text: Uint8Array): Uint8Array {
   return bulkMethods.includes(method) && text.length > plainBytesMax ? gzipSync(text, bulkCoder) : text;
 }
 
-/** Only for a request that accepts gzip. */
+/** Compresses a large answer. Call this only if the request accepts gzip. */
 export async function packAnswer(method: string, text: Uint8Array): Promise<Uint8Array> {
   if (text.length <= plainBytesMax) return text;
   return bulkMethods.includes(method) ? gzipSync(text, bulkCoder) : promisify(gzip)(text);
 }
 
 /**
- * Returns plain text as it is. Throws for damaged gzip, and a `RangeError` as soon as the text exceeds
- * `bytesMax`.
+ * Decompresses a body in gzip, and returns any other body unchanged. Throws for damaged gzip, and throws a
+ * `RangeError` as soon as the text exceeds `bytesMax`.
  */
 export function unpackBody(bytes: Uint8Array, bytesMax: number): Uint8Array {
   return bytes[0] === gzipFirstByte ? gunzipSync(bytes, { maxOutputLength: bytesMax }) : bytes;

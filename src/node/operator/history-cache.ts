@@ -10,12 +10,18 @@ import type { HistoryEntry } from './results.ts';
 
 type Entry = Omit<HistoryEntry, 'actor'>;
 
-/** More than a store has versions. */
+/** How many values a cache holds, which is more than the number of versions in a store. */
 const cachedMax = 512;
-/** Larger entries are made anew each time, so that the cache stays within a few MiB. */
+/**
+ * The largest entry that is cached. Larger ones are built anew each time, so that the cache stays within a
+ * few MiB.
+ */
 const entryCharactersMax = 16_384;
 
-/** Values by a key that names the stored versions they were derived from, so that none goes stale. */
+/**
+ * A cache for each store. A key names the stored versions from which its value was derived, so no value can
+ * go stale.
+ */
 export class StoreCache<Value> {
   readonly #byStore = new WeakMap<GroveStore, Map<string, Value>>();
 
@@ -59,7 +65,8 @@ export function entryReader(
     if (version === null) return null;
     previous = sharingMembers(versionBefore(version.version.seq), version);
     const entry = entryOf(version, previous);
-    // The heads include damaged versions, which the entry leaves out.
+    // Do not cache an entry that skipped a damaged version, because its key is made from heads that include
+    // that version.
     const isIntact = version.version.seq === heads[0]?.seq && previous?.version.seq === heads[1]?.seq;
     if (isIntact && JSON.stringify(entry).length <= entryCharactersMax)
       entries.set(store, cacheKeyOf(heads), entry);
@@ -91,8 +98,8 @@ export function setAsideEntry(
 }
 
 /**
- * The newest stored version that a set-aside one can build on. A new leader's versions may have lower
- * numbers, and are not among them.
+ * Finds the newest stored version on which a set-aside one can build. It skips the versions of a later
+ * leader, which may have lower numbers.
  */
 function versionBelow(store: GroveStore, { version }: StoredVersion): StoredVersion | null {
   const before = (beforeSeq: number) => store.history({ limit: 1, beforeSeq })[0] ?? null;
@@ -103,8 +110,8 @@ function versionBelow(store: GroveStore, { version }: StoredVersion): StoredVers
 }
 
 /**
- * Most versions keep the members. With one list for both versions, the list is validated once and not
- * compared again.
+ * If a version has the same members as its neighbour, as most do, makes both share one list. That list is
+ * then validated only once, and need not be compared again.
  */
 function sharingMembers(version: StoredVersion | null, neighbour: StoredVersion): StoredVersion | null {
   if (version === null) return null;

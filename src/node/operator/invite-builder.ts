@@ -19,14 +19,17 @@ import type { NodeView } from './node-view.ts';
 import type { PeerStatus, ServedNode } from './served-node.ts';
 
 const ownAddressesMax = 8;
-/** Members before the node's private addresses. More would push those out of the invite. */
+/**
+ * How many members an invite lists before the node's private addresses. More would push those addresses out
+ * of the invite.
+ */
 const earlyMembersMax = 3;
 
 // i[impl grove.invite] g[impl enrolment.reachable]
 /**
- * In this order: the node's public addresses, linked members that a dial has reached (at a public address
- * first), its private addresses, other linked members, and reached members without a link. Members behind NAT
- * and the `invited` one are left out.
+ * Builds an invite. Its addresses come in this order: the node's public addresses, linked members that a dial
+ * has reached (those with a public address first), the node's private addresses, other linked members, and
+ * reached members without a link. Members behind NAT and the `invited` one are left out.
  */
 export function buildInvite(
   parts: { readonly node: ServedNode; dialableAddresses(): readonly string[] },
@@ -84,8 +87,8 @@ export function canBeDialled({ reached_at, given_at }: Pick<PeerStatus, 'reached
 }
 
 /**
- * The member's best IP address, the best one of the other IP version for a site that has only that, and its
- * name.
+ * Picks up to three addresses of a member: its best IP address, its best one of the other IP version for
+ * sites that have only that version, and its name.
  */
 function addressesOf(peer: PeerStatus): readonly string[] {
   const known = [peer.reached_at, peer.given_at, ...peer.addresses].filter(
@@ -101,8 +104,9 @@ function addressesOf(peer: PeerStatus): readonly string[] {
 
 // g[impl enrolment.reachable]
 /**
- * On the leader. A hub that was invited with `--at` and dialled the leader first is linked, and so no dial
- * ever reaches it.
+ * The address that an operator gave the leader for a member that has linked since. It matters for a hub that
+ * was invited with `--at` and dialled the leader first, because no dial ever confirms the address of a member
+ * that is already linked.
  */
 export function givenAddressOf(row: BookRow | undefined): Pick<PeerStatus, 'given_at'> {
   if (row === undefined || row.lastConnectedAt === null) return {};

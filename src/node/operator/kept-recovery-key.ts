@@ -1,7 +1,7 @@
 /**
- * The recovery key that a node makes by itself. Whoever leads a grove without one can name it, once and for
- * good, so the grove must have its key before a second key can lead. It waits in the data directory until the
- * operator moves it out.
+ * The recovery key that a node makes by itself. Whoever leads a grove without a recovery key can name one,
+ * once and for good. So the grove must have its key before a second node can lead. The key waits in the data
+ * directory until the operator moves it out.
  */
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
@@ -29,8 +29,8 @@ import type { NodeView } from './node-view.ts';
 
 // g[impl terms.key-before-grant]
 /**
- * The change, with a recovery key if it lets a second key lead a grove without one. The key is on the disk
- * before a payload names it.
+ * Adds a recovery key to a change that lets a second node lead, if the grove has none yet. The key is written
+ * to the disk before a payload names it.
  */
 export function withRecoveryKey(parts: NodeView, change: Change): Result<Change, Refusal> {
   if (change.kind !== 'hand-over' && !(change.kind === 'standby' && change.add))
@@ -40,7 +40,7 @@ export function withRecoveryKey(parts: NodeView, change: Change): Result<Change,
   const path = isNeeded ? pathOf(parts, payload) : null;
   if (path === null) return { ok: true, value: change };
   try {
-    // A change that was refused, or that still waits, has made the key already.
+    // Reuse the key if an earlier change has made it and was then refused, or still waits.
     const seed = readSeed(path) ?? createSeed(path);
     return { ok: true, value: { ...change, recoveryKey: signerOfSeed(seed).publicKey } };
   } catch (cause) {
@@ -52,7 +52,8 @@ export function withRecoveryKey(parts: NodeView, change: Change): Result<Change,
 /** Notes that an operator has the key, and deletes its file. Idempotent. */
 export function forgetRecoveryKey(parts: NodeView): void {
   const kept = keptRecoveryKey(parts);
-  // The note comes first: after a crash in between, the file alone keeps the problem.
+  // Store the note before deleting the file. After a crash in between, the file alone still raises the
+  // problem.
   parts.store.keepNotes(recoveryKeyPlaceNote.of('out'));
   parts.system.reportFacts();
   if (kept === null) return;
@@ -73,13 +74,14 @@ export function wasKeyMadeUnder(parts: NodeView, fingerprint: string): boolean {
   return storedKeyOrigin(parts.store, payload)?.leaders.includes(fingerprint) ?? false;
 }
 
-/** Lines of the audit log in which a restore is looked for. */
+/** How many lines of the audit log are searched for a restore. */
 const auditLinesRead = 1_000;
 
 // g[impl terms.key-place]
 /**
- * At the start: earlier releases kept no note of the key's place. A maker that no longer has the file has
- * moved it out, unless it came back from a backup, which lacked the file.
+ * Works out where the recovery key is at the node's start, because earlier releases kept no note of that. If
+ * this node made the key and no longer has the file, the key was moved out. The exception is a node that was
+ * restored from a backup, which lacked the file.
  */
 export function noteEarlierKeyPlace(
   parts: NodeView,
@@ -105,8 +107,8 @@ function noteKeyPlaceOnce(parts: NodeView): void {
 }
 
 /**
- * Null unless the data directory has the key that the payload in force names. The seed must reach no event or
- * log.
+ * Returns the recovery key in the data directory, or null unless it is the one that the payload in force
+ * names. Its seed must never reach an event or a log.
  */
 export function keptRecoveryKey(parts: NodeView): { readonly path: string; readonly seed: string } | null {
   const payload = currentPayload(parts);
@@ -121,7 +123,10 @@ function pathOf({ dataDir }: NodeView, { grove_id }: Payload): string | null {
   return dataDir === undefined ? null : join(dataDir, recoveryKeyFileName(grove_id));
 }
 
-/** A file that the node may not read is as good as none, and must not break `status`. */
+/**
+ * Reads the seed from a key file. A file that the node has no permission to read counts as missing, so that
+ * it cannot break `status`.
+ */
 function readSeed(path: string): string | null {
   try {
     return seedInRecoveryKeyFile(readFileSync(path, 'utf8'));

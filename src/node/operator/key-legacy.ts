@@ -1,9 +1,9 @@
 /**
- * What an operator's key leaves behind: the tokens that it made and the keys that it authorised, which work
- * on without it.
+ * The legacy of an operator's key: the tokens that it made and the keys that it authorised, which keep
+ * working after it is revoked.
  *
- * The node stores only who made what. A legacy is derived from that, so it is found however its key went,
- * also by an edit of `authorized_keys`, and it ends by itself when its last token expires.
+ * The node stores only who made what, and derives the legacy from that. So a legacy is found however its key
+ * was removed, even by an edit of `authorized_keys`, and it ends by itself when its last token expires.
  */
 
 import type { Named } from '../../support/text/index.ts';
@@ -22,8 +22,8 @@ interface Sources {
 
 // i[impl keys.legacy]
 /**
- * `made`: the fingerprint of a key, or the id of a token. The local key is never revoked, so it needs no
- * record.
+ * Records that the caller's key has made `made`, which is the fingerprint of a key or the id of a token. The
+ * local key is never revoked, so it needs no record.
  */
 export function noteMade(call: MethodCall, made: string): void {
   const { keys, key = '' } = call;
@@ -37,7 +37,10 @@ export function noteMade(call: MethodCall, made: string): void {
   keys.makings.replace([...working, { made, fingerprint: key, label: maker.label }]);
 }
 
-/** The key `spared` is left out of the legacy, with the keys and tokens that it made. */
+/**
+ * The working keys and tokens that `maker` made, directly or through other keys. The key `spared` is left
+ * out, with the keys and tokens that it made.
+ */
 export function legacyOf(sources: Sources, maker: string, spared?: string): KeyLegacy {
   const makings = sources.keys.makings.list();
   const reached = new Set([maker]);
@@ -60,7 +63,7 @@ export function legacyOf(sources: Sources, maker: string, spared?: string): KeyL
   };
 }
 
-/** The revoked keys of which something still works. */
+/** The revoked keys that have left a working token or key behind. */
 export function revokedWithLegacy(sources: Sources): readonly RevokedKey[] {
   const makers = new Map(sources.keys.makings.list().map(({ fingerprint, label }) => [fingerprint, label]));
   return [...makers]
@@ -74,8 +77,8 @@ export function hasAny({ keys, tokens }: KeyLegacy): boolean {
 }
 
 /**
- * Accepts the legacy of the revoked key whose fingerprint begins so, and returns that key. Null if there is
- * none.
+ * Accepts the legacy of the revoked key whose fingerprint begins with `digits`, and returns that key. Returns
+ * null if there is no such key.
  */
 export function dismissLegacy(call: MethodCall, digits: string): Named | null {
   const key = revokedWithLegacy(call).find(({ fingerprint }) => fingerprint.startsWith(digits));

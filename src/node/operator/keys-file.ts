@@ -1,4 +1,7 @@
-/** `authorized_keys`: one `<fingerprint> <label>` a line, `#` comments. Reading, and taking a line out. */
+/**
+ * Reads `authorized_keys`, and removes keys from it. Each line of the file is `<fingerprint> <label>`, or a
+ * comment that begins with `#`.
+ */
 import { closeSync, fstatSync, openSync, readFileSync, statSync } from 'node:fs';
 import { fileReason, replaceFileDurably } from '../../support/files/index.ts';
 import { decodeText, editLines, linesOf, plainFingerprint, plainLabel } from '../../support/text/index.ts';
@@ -11,14 +14,15 @@ export interface KeyLine {
 }
 
 export interface LineProblem {
-  /** Counted from 1. */
+  /** The number of the line, counted from 1. */
   readonly line: number;
   readonly problem: string;
 }
 
 // i[impl keys.bad-line]
 /**
- * What a file holds. Bad lines are left out and named; the others count, also in a file of another encoding.
+ * Parses a keys file. Bad lines are skipped and reported. The other lines still count, even if the file has
+ * the wrong encoding.
  */
 export function parseKeysFile(bytes: Uint8Array): {
   readonly keys: readonly KeyLine[];
@@ -52,7 +56,10 @@ export function parseKeysFile(bytes: Uint8Array): {
   return { keys: [...keys.values()], problems };
 }
 
-/** 64 hex digits as `plainFingerprint` takes them, so that a label may begin with digits too. */
+/**
+ * Matches a fingerprint and an optional label. It takes exactly 64 hex digits, in any form that
+ * `plainFingerprint` accepts, so that a label may begin with digits too.
+ */
 const linePattern = /^([0-9a-f](?:[\s:.-]?[0-9a-f]){63})(?:\s+(.*))?$/i;
 
 function parseLine(content: string): KeyLine | string {

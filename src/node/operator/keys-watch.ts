@@ -25,12 +25,15 @@ export interface KeysWatchOptions {
 export class KeysWatch {
   readonly #options: KeysWatchOptions;
   #watcher: FSWatcher | null = null;
-  /** `absence`: the file does not exist, and `hasAppeared` looks for it. */
+  /**
+   * What is being watched. With `absence` the file does not exist and nothing is watched, so `hasAppeared`
+   * has to look for it.
+   */
   #watched: 'directory' | 'file' | 'absence' = 'directory';
   #otherChanges = 0;
   /**
-   * The file's stamp when it was last reported. A watcher that is closed drops the events that it has not
-   * delivered.
+   * The file's stamp when a change was last reported. It reveals changes that were missed, because a watcher
+   * that is closed drops its undelivered events.
    */
   #stamp: string;
   #settling: unknown;
@@ -85,7 +88,10 @@ export class KeysWatch {
     if (look(path).stamp !== this.#stamp) this.#watchDirectory();
   }
 
-  /** After any event or error the directory is watched again: the file may have been replaced. */
+  /**
+   * Watches only the file. After any event or error the directory is watched again, because the file may have
+   * been replaced.
+   */
   #watchFile(): void {
     const widen = () => {
       this.#watchDirectory();
@@ -117,7 +123,8 @@ export class KeysWatch {
 }
 
 /**
- * `other`: only the directory shows changes, for example of a symbolic link. The stamp changes with the file.
+ * Finds out what is at `path`, with a stamp that changes whenever the file does. The kind `other`, such as a
+ * symbolic link, means that only watching the directory shows changes.
  */
 function look(path: string): { readonly kind: 'file' | 'absence' | 'other'; readonly stamp: string } {
   try {

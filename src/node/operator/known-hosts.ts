@@ -6,11 +6,13 @@ import { isFingerprint, normalisePeerAddress } from '../protocol/index.ts';
 import { OperatorError } from './operator-error.ts';
 
 export const knownHostsFileName = 'known_hosts';
-/** Some ten thousand nodes. */
+/** The largest file that is read, which has room for some ten thousand nodes. */
 const knownHostsBytesMax = 1_048_576;
 
 // i[impl hosts.file]
-/** Lines that are not an address and a fingerprint are left alone, byte for byte. */
+/**
+ * Opens a file of known hosts. Lines that are not an address and a fingerprint are left alone, byte for byte.
+ */
 export function openKnownHosts(path: string) {
   return {
     /** The fingerprint remembered for an address, or null. */
@@ -22,7 +24,7 @@ export function openKnownHosts(path: string) {
       return null;
     },
     /**
-     * Remembers it durably, in place of what was remembered for the address. Throws `OperatorError`, as
+     * Durably stores the fingerprint for an address, replacing any earlier one. Throws `OperatorError`, as
      * `find` does.
      */
     remember(address: string, fingerprint: string): void {

@@ -14,9 +14,12 @@ export const operatorLimits = {
   answerDeadlineMs: 30_000,
   /** Operator connections at once. */
   connectionsMax: 64,
-  /** Of one key: several command lines and a web page at once. */
+  /** Connections of one key at once, enough for several command lines and a web page. */
   connectionsPerKeyMax: 32,
-  /** Above `requestsInFlightMax`, so that one connection alone gets `server_busy` and not silence. */
+  /**
+   * Streams of one connection at once. This is above `requestsInFlightMax`, so that a single connection with
+   * too many requests gets `server_busy` and not silence.
+   */
   streamsPerConnectionMax: 80,
 };
 

@@ -5,7 +5,10 @@ import { ByteQueue } from '../transport/index.ts';
 import type { Stream } from '../transport/types.ts';
 import { eventLineBytesMax } from './limits.ts';
 
-/** `type` is `gap` (with `from` and `to`) when events are missing. */
+/**
+ * One line of the event stream. Where events are missing, a line has the `type` `gap` and the fields `from`
+ * and `to`.
+ */
 export type EventLine = { readonly type: string } & { readonly [key: string]: Json };
 
 export class LineReader {

@@ -8,7 +8,7 @@ import type { Stream } from '../transport/types.ts';
 import { writeChunkBytesMax } from './limits.ts';
 
 export interface LineHandler {
-  /** A longer line closes the stream. */
+  /** The longest line that is accepted. A longer one closes the stream. */
   readonly lineBytesMax: number;
   /**
    * Receives each line without the newline. False stops the reading until `resume`; lines that have arrived
@@ -50,7 +50,7 @@ export class LineStream {
     });
   }
 
-  /** `line` must contain no line end. */
+  /** Sends a line, which must not contain a newline. */
   send(line: string | Uint8Array): void {
     if (this.#isClosed) return;
     const bytes = Buffer.concat([typeof line === 'string' ? Buffer.from(line) : line, Buffer.of(lineEnd)]);
@@ -65,8 +65,8 @@ export class LineStream {
   }
 
   /**
-   * Drops unsent lines. Idempotent. As on a WebSocket, the handler is called later, so that its own code can
-   * close the stream.
+   * Closes the stream, and drops unsent lines. Idempotent. As on a WebSocket, the handler's `closed` is
+   * called later, so that the handler's own code can close the stream.
    */
   close(): void {
     if (this.#isClosed) return;

@@ -17,21 +17,27 @@ import type { ServedNode } from './served-node.ts';
 
 export interface Entry<Schema extends z.ZodType = z.ZodType, Value = unknown, Paged extends Paging = Paging> {
   /**
-   * The least role. `read` changes nothing, and shows neither a secret nor a file of the node's machine.
-   * `publish` changes params and trials. Apps need `admin`, because they run commands and their files can
-   * hold secrets.
+   * The lowest role that may call the method. `read` changes nothing, and shows neither a secret nor a file
+   * of the node's machine. `publish` changes params and trials. Apps need `admin`, because they run commands
+   * and their files can hold secrets.
    */
   readonly role: OperatorRole;
-  /** The least role with `dry_run: true`, so that a job for pull requests needs no key that can publish. */
+  /**
+   * The lowest role that may call the method with `dry_run: true`, so that a job for pull requests needs no
+   * key that can publish.
+   */
   readonly dryRunRole?: OperatorRole;
   /** Although the method needs more than `read`, it stores nothing that a failed upgrade could take back. */
   readonly storesNothing?: true;
   /**
-   * The method takes `limit` and `offset`. True when the result is the list, or else the field of the result
-   * that has it.
+   * Set for a method that takes `limit` and `offset`. It is true if the result itself is the list, and
+   * otherwise names the field of the result that holds the list.
    */
   readonly paged?: Paged;
-  /** Called at the first request: schemas take memory, and a node is asked for few of its methods. */
+  /**
+   * Builds the schema of the parameters. It is called only at the first request, because schemas take memory,
+   * and most methods of a node are never called.
+   */
   readonly params: () => Schema;
   readonly result: ResultType<Value>;
 }
@@ -46,11 +52,11 @@ export interface Method<
   Call = MethodCall<Node>,
 > extends Entry<Schema, Value, Paged> {
   run(call: Call, params: z.output<Schema>): Result<Value, Refusal> | Promise<Result<Value, Refusal>>;
-  /** Adds to a page what would take too long for the whole list. */
+  /** Adds details to the rows of one page that would take too long to compute for the whole list. */
   describePage?(call: MethodCall<Node>, page: Value): Promise<Value>;
 }
 
-/** What the server has for every call. */
+/** The parts of the server that every call can use. */
 export interface ServerParts<Node extends ServedNode = ServedNode> {
   readonly node: Node;
   readonly methods: ReadonlyMap<string, { readonly role: OperatorRole }>;
@@ -72,12 +78,15 @@ export interface ServerParts<Node extends ServedNode = ServedNode> {
   reload(): Promise<MethodOutcome>;
 }
 
-/** One call. */
+/** Everything that a handler gets for one call: the server's parts, and the caller. */
 export interface MethodCall<Node extends ServedNode = ServedNode> extends ServerParts<Node> {
   readonly actor: RequestActor;
   /** The role of the caller's key. It suffices for the method; see `refuseBelow` for parts that need more. */
   readonly role: OperatorRole;
-  /** Starts the event stream of this connection once the answer is out. False: it has one already. */
+  /**
+   * Starts the event stream of this connection once the answer has been sent. Returns false if the connection
+   * already has one.
+   */
   streamEvents(wanted: EventsWanted): boolean;
   /** Opens the feed of a page on this connection. Absent without a connection, or on a node without feeds. */
   openFeed?(): Promise<MethodOutcome>;
@@ -103,8 +112,9 @@ export function result<Value>(): ResultType<Value> {
 }
 
 /**
- * Gives a handler the types of its entry. A handler that answers with a field which `result` lacks makes no
- * `Method`. One that declares to need only a `Caller` can also be called without the server, as
+ * The type of the function that defines a method, and that gives the handler the types of its entry. A
+ * handler that answers with a field that `result` lacks does not yield a `Method`, so the mistake fails to
+ * compile. A handler that declares that it needs only a `Caller` can also be called without the server, as
  * `node.settings` does.
  */
 export type DefineMethod<Node extends ServedNode> = <
@@ -115,7 +125,7 @@ export type DefineMethod<Node extends ServedNode> = <
   Call = MethodCall<Node>,
 >(
   entry: Omit<Entry<Schema, Value, Paged>, 'params'> & {
-    /** Absent: the method takes none. */
+    /** The schema of the parameters. Absent if the method takes none. */
     readonly params?: () => Schema;
     run(call: Call, params: z.output<Schema>): Outcome | Promise<Outcome>;
     describePage?(call: MethodCall<Node>, page: NoInfer<Value>): Promise<NoInfer<Value>>;

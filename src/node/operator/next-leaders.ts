@@ -25,12 +25,15 @@ export function leadingKeys(parts: NodeView): readonly LeadingKey[] {
   });
 }
 
-/** Reading old payloads takes time, and their grants are the same until the next payload. */
+/**
+ * The grants in the history, cached for each payload in force. Reading old payloads takes time, and the
+ * result stays the same until the next payload.
+ */
 const grantsBefore = new WeakMap<Payload, readonly GrantedTermChain[]>();
 
 /**
- * The grants of the payloads that the terms went on from. An earlier program did not note them when a term
- * ended.
+ * Reads the grants of the payloads on which the terms build. They have to come from the history, because
+ * earlier releases did not store them when a term ended.
  */
 function grantsInHistory(store: GroveStore, payload: Payload): readonly GrantedTermChain[] {
   return grantsBefore.getOrInsertComputed(payload, () =>
@@ -42,7 +45,10 @@ function grantsInHistory(store: GroveStore, payload: Payload): readonly GrantedT
 }
 
 // g[impl terms.heard]
-/** Addresses of a member come from its own links, from those of other members, or from an operator. */
+/**
+ * Whether a member was ever heard from. A report or a link shows that. So does an address, unless an operator
+ * gave it, because all others come from the links of some member.
+ */
 export function wasHeard(parts: NodeView, fingerprint: string): boolean {
   if (knownReports(parts).known.get(fingerprint) !== undefined) return true;
   const row = knownAddresses(parts)[fingerprint];

@@ -5,8 +5,8 @@ import { problemOf } from '../protocol/index.ts';
 import type { Problem } from './served-node.ts';
 
 /**
- * The problem of a node that has given up, or null while it works. It reads no database, because the node may
- * have given up over that.
+ * The problem of a node that has given up, or null while it works. It does not read the database, whose
+ * failure may be why the node gave up.
  */
 export function nodeFailed({ supervisor }: GroveSystem): Problem | null {
   const snapshot = supervisor.getSnapshot();

@@ -28,15 +28,15 @@ export class OperatorError extends Error {
     this.failure = failure;
   }
 
-  /** The name under which programs read the failure. */
+  /** The same value as `failure`, under the name that programs expect of an error. */
   get code(): OperatorFailure {
     return this.failure;
   }
 }
 
 /**
- * Gives up waiting for `work` at the signal, with this failure. If the signal has already aborted, `work` is
- * not called.
+ * Waits for `work`, but throws the given failure as soon as the signal aborts. If the signal has already
+ * aborted, `work` is not called.
  */
 export async function unlessAborted<Value>(
   signal: AbortSignal | undefined,
@@ -57,7 +57,7 @@ export async function unlessAborted<Value>(
 /** A node answered at the address, but does not offer the protocol that was asked for. */
 export class NotOfferedError extends OperatorError {}
 
-/** The node that dialled has answered itself. */
+/** The dialled address is the dialling node's own. */
 export class OwnAddressError extends OperatorError {}
 
 const detailCharactersMax = 256;

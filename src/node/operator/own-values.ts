@@ -10,7 +10,10 @@ import { showValue, sourceOf } from './settings/views.ts';
 
 type OwnParts = Pick<NodeView, 'system' | 'store' | 'ownFingerprint'>;
 
-/** By the payload that has removed the node. The search reads the history. */
+/**
+ * Caches the payload that a removed node reads its values from, because finding it reads the history. The key
+ * is the payload that removed the node.
+ */
 const keptPayloads = new WeakMap<Payload, Payload>();
 
 // g[impl levels.removal]
@@ -27,7 +30,10 @@ export function ownPayload(parts: OwnParts): Payload | null {
   return keptPayloads.getOrInsertComputed(current, find);
 }
 
-/** For a history that has lost that version. The rows that apps follow still have the node's plain values. */
+/**
+ * Builds a stand-in for the last version that listed a removed node, when the history has lost it. The rows
+ * that apps follow still have the node's plain values.
+ */
 function withStoredValues({ trial: _trial, ...current }: Payload, store: OwnParts['store']): Payload {
   const params = store
     .params()
@@ -37,7 +43,7 @@ function withStoredValues({ trial: _trial, ...current }: Payload, store: OwnPart
   return { ...current, params, secrets: [], values: [] };
 }
 
-/** By the name of the param. Empty outside a grove. */
+/** The level that each of this node's values comes from, by the name of the param. Empty outside a grove. */
 export function ownSources(parts: OwnParts): ReadonlyMap<string, ValueSource> {
   const payload = ownPayload(parts);
   if (payload === null) return new Map();
@@ -46,7 +52,7 @@ export function ownSources(parts: OwnParts): ReadonlyMap<string, ValueSource> {
   );
 }
 
-/** With `only`: the value of that param. */
+/** Lists this node's own values, or just that of the param `only`. */
 export function ownParams(node: OwnParts, only?: string): Result<readonly ParamStatus[], Refusal> {
   const payload = ownPayload(node);
   if (payload === null) return refusalOf('no-grove');

@@ -1,4 +1,7 @@
-/** Where the package is installed: the sources and the compiled files lie at different depths below it. */
+/**
+ * Finds the directory in which the package is installed. It has to search, because the sources and the
+ * compiled files lie at different depths below it.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
@@ -10,7 +13,7 @@ export function packageRoot(): string {
   return known;
 }
 
-/** The package's own, read once. */
+/** The version in this package's `package.json`, which is read only once. */
 export function packageVersion(): string {
   version ??= (
     JSON.parse(readFileSync(join(packageRoot(), 'package.json'), 'utf8')) as { readonly version: string }

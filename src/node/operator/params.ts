@@ -35,7 +35,8 @@ const guardCodeSchema = z.string().refine((code) => Object.hasOwn(guardTable, co
 export const acceptOptions = { accept: z.array(guardCodeSchema).max(64).optional() };
 
 /**
- * Every change of a grove can be made conditional, let past guards, explained, and withdrawn while it waits.
+ * The options of every change of a grove. They make it conditional on a version, let it pass guards, allow it
+ * to be withdrawn while it waits, and explain it.
  */
 export const changeOptions = {
   expect_seq: seqSchema.optional(),
@@ -59,7 +60,10 @@ export type ValuesRequest = z.infer<ReturnType<typeof valuesParams>>;
 
 export const sha256Schema = () => z.string().regex(/^[0-9a-f]{64}$/, 'must be 64 lowercase hex digits');
 
-/** What the recovery key signed, where that key is: it never reaches a node. */
+/**
+ * A grant that the recovery key has signed. It is signed on the machine that has the key, so the key never
+ * reaches a node.
+ */
 export const recoverySchema = z.strictObject({
   number: z.int().min(0),
   grant: z.string().refine((text) => isHex(text, 64), 'must be 128 lowercase hex digits'),
@@ -72,7 +76,7 @@ export const recoveryKeySchema = z
   .string()
   .refine((text) => publicKeyRefusal(text) === null, 'must be a public key, 64 lowercase hex digits');
 
-/** Room for the number behind it. */
+/** A label's prefix has to leave room for the number that is appended to it. */
 const labelPrefixCharactersMax = labelCharactersMax - String(usesMax).length;
 
 export const labelPrefixSchema = z.string().superRefine((text, context) => {

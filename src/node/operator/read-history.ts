@@ -28,11 +28,11 @@ const versionsAtOnce = 10;
 
 interface HistoryWanted {
   readonly limit?: number | undefined;
-  /** Exclusive. The default is above every version. */
+  /** Only versions below this number are read. By default the history begins with the newest. */
   readonly beforeSeq?: number | undefined;
-  /** The versions that count towards the limit. The others are listed too. */
+  /** Says whether a version counts towards the limit. Versions that do not count are still listed. */
   readonly counts?: (entry: Pick<HistoryEntry, 'changes'>) => boolean;
-  /** The versions that need not be read or listed. */
+  /** Says whether a version need not be read or listed. */
   readonly skips?: (seq: number) => boolean;
 }
 
@@ -41,12 +41,13 @@ export async function historyOf(
   wanted: HistoryWanted,
 ): Promise<Result<readonly HistoryEntry[], Refusal>> {
   if (currentPayload(node) === null) return refusalOf('no-grove');
-  // The newest event may still wait to be written with others.
+  // Write the pending events first. The newest version's publisher is read from an event that may still wait
+  // in a batch.
   node.system.events.flush();
   return { ok: true, value: await readHistory(node, wanted) };
 }
 
-/** Newest first, without the versions that were set aside. */
+/** Lists the history newest first, without the versions that were set aside. */
 export async function entriesInForce(
   node: NodeView,
   limit: number,
@@ -73,10 +74,12 @@ export async function readHistory(
   for (let counted = 0; counted < most;) {
     const from = entries.at(-1)?.seq ?? beforeSeq;
     let below = from;
-    // A set-aside version is listed below the one that has replaced it, so then none is skipped.
+    // Skip versions only if none was set aside, because a set-aside version is listed below the one that
+    // replaced it.
     while (heads.length === 0 && skips?.(below - 1)) below -= 1;
     let entry = entryBefore(below);
-    // The changes of a damaged version are listed with the next one.
+    // If the wanted version is damaged, read the skipped one above it, whose entry then has the changes of
+    // both.
     if (below < from && entry?.seq !== below - 1) entry = entryBefore(below + 1);
     if (entry === null) break;
     entries.push(entry);
@@ -145,7 +148,8 @@ function successionChanges(previous: Payload, payload: Payload): SuccessionChang
   const memberOf = (fingerprint: string) => {
     return { fingerprint, label: members.find(({ fp }) => fp === fingerprint)?.label ?? '' };
   };
-  // A new leader grants the places of the others anew.
+  // When the leader changes, the standbys are not listed as changed, because a new leader always grants their
+  // places anew.
   if (previous.leader_fp !== leader_fp) return { leader: memberOf(leader_fp) };
   const standbys = standbysOf(payload);
   // An empty list of standbys is a decision too: the operator wants no standby.
@@ -161,7 +165,10 @@ function successionChanges(previous: Payload, payload: Payload): SuccessionChang
   };
 }
 
-/** In order. Rank 0 is the member that the grove is handed to. */
+/**
+ * The fingerprints of the standbys, by rank. Rank 0 is left out, because it is the member that the grove is
+ * being handed to.
+ */
 function standbysOf({ standby = [] }: Payload): readonly string[] {
   return standby.filter(({ rank }) => rank > 0).map(({ leader_fp }) => leader_fp);
 }

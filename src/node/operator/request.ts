@@ -42,7 +42,10 @@ export function parseRequest(bytes: Uint8Array, capacityBytes?: number): Result<
   };
 }
 
-/** It goes into the audit log, into events and into the node's log, as text of a client. */
+/**
+ * Makes the texts of an actor safe to print. They come from a client, and go into the audit log, into events
+ * and into the node's log.
+ */
 function printableActor(actor: z.infer<typeof actorSchema>): RequestActor {
   const id = printable(actor.id, actorCharactersMax);
   const display = printable(actor.display, actorCharactersMax);
@@ -51,7 +54,10 @@ function printableActor(actor: z.infer<typeof actorSchema>): RequestActor {
   return { kind, id, display, session: printable(session, actorCharactersMax) };
 }
 
-/** JSON would drop such a value or make it null, and a change without its `on` goes to the whole grove. */
+/**
+ * A replacer for `JSON.stringify` that throws for a value that JSON would drop or turn into null. Losing one
+ * silently is dangerous, because a change without its `on` goes to the whole grove.
+ */
 export function keepingEveryValue(field: string, value: unknown): unknown {
   const isLost =
     typeof value === 'number' ? !Number.isFinite(value) : ['function', 'symbol'].includes(typeof value);

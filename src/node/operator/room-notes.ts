@@ -1,6 +1,6 @@
 /**
- * Adds a warning to the answer of a change that nearly fills the version: a CI job that applies a file never
- * reads `status`.
+ * Adds a warning to the answer of a change that nearly fills the version, because a CI job that applies a
+ * file never reads `status`.
  */
 import { isShortOfBytes, moreRoom, roomOf } from '../protocol/index.ts';
 import type { Payload } from '../protocol/types.ts';

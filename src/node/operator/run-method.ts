@@ -11,7 +11,7 @@ import { refuseBelow } from './roles.ts';
 import { ownWords } from './schema-words.ts';
 import { countSchema, refuseShape } from './schemas.ts';
 
-/** More than the longest list has. */
+/** The largest page, which has more entries than any list. */
 const entriesMax = 100_000;
 
 const pageSchema = z.object({
@@ -21,7 +21,10 @@ const pageSchema = z.object({
 
 type Params = { readonly [key: string]: Json };
 
-/** A handler that throws is a fault of the node: the caller turns it into `internal`. */
+/**
+ * Runs one call of a method. An error that the handler throws is a fault of the node, which the caller turns
+ * into `internal`.
+ */
 export async function runMethod(
   name: string,
   method: Method | undefined,
@@ -48,7 +51,7 @@ export async function runMethod(
 
 const schemaOf = memoized((entry: Entry) => entry.params());
 
-/** `within` names the request in a refusal. */
+/** Checks a request's parameters against the method's schema. `within` names the request in a refusal. */
 function parseParams<Schema extends z.ZodType>(
   entry: Entry<Schema>,
   params: unknown,
@@ -69,7 +72,10 @@ async function runHandler(name: string, method: Method, call: MethodCall, params
 }
 
 // i[impl request.pages]
-/** Without `limit` and `offset` a list is whole. */
+/**
+ * Runs a method that returns a list, and cuts the requested page out of it. Without `limit` and `offset` the
+ * whole list is returned.
+ */
 async function runPaged(
   name: string,
   method: Method,

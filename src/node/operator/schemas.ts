@@ -15,7 +15,7 @@ import {
 } from '../protocol/index.ts';
 import { newcomerGroupsMax } from './limits.ts';
 
-/** For `superRefine`: refuses a text in the words of `problemOf`. */
+/** Makes a check for `superRefine` that refuses a text with the message that `problemOf` returns. */
 function refusing(problemOf: (text: string) => string | null) {
   return (text: string, context: z.RefinementCtx): void => {
     const problem = problemOf(text);
@@ -46,7 +46,7 @@ export const peerAddressSchema = z
 
 export const paramNameSchema = z.string().overwrite(unprefixedName).refine(isName, `must be ${nameRule}`);
 
-/** A whole number of a range, which a refusal names. */
+/** A whole number from `min` to `max`. A refusal names the range. */
 export const countSchema = (min: number, max: number) => {
   const rule = `must be a whole number from ${min} to ${max}`;
   return z.int(rule).min(min, rule).max(max, rule);
@@ -59,7 +59,7 @@ export const hashSchema = z
   .string()
   .regex(/^[0-9a-f]{8,64}$/, 'must be 8 to 64 lowercase hex digits of a hash');
 
-/** Of the reader, for times in sentences. */
+/** The reader's time zone, in which sentences give their times. */
 export const timeZoneSchema = z
   .string()
   .max(64)
@@ -67,10 +67,13 @@ export const timeZoneSchema = z
 
 export const noParams = z.strictObject({});
 
-/** Each text of an actor. */
+/** The longest text in any field of an actor. */
 export const actorCharactersMax = 256;
 
-/** Who asks, as a client may state it. `grove` is what changes that come from the grove are recorded as. */
+/**
+ * The actor that a client may name in its request. The kind `grove` is reserved for changes that come from
+ * the grove.
+ */
 export const actorSchema = z.strictObject({
   kind: z
     .string()
@@ -86,7 +89,7 @@ export const actorSchema = z.strictObject({
 export const userSchema = z.string().min(1).max(actorCharactersMax);
 
 // i[impl request.params]
-/** The first mistake, with the name of its field. */
+/** Turns the first mistake that a schema found into a refusal that names its field. */
 export function refuseShape(error: z.ZodError, within: string): Refused {
   const issue = error.issues[0];
   if (issue === undefined) return refuse('invalid_request', `${within} is not usable`);

@@ -26,15 +26,17 @@ import type { Changed, SecretAdvice } from './results.ts';
 import type { ServedNode } from './served-node.ts';
 
 /**
- * Call it before a change of members or leaders, and the result after it: that gives the fields of the answer
- * about readers of secrets. `guardAndSubmit` describes the changes of params, also in a dry run.
+ * Call this before a change of members or leaders, and call the returned function afterwards. That function
+ * returns the answer's fields about the readers of secrets. Changes of params are not covered, because
+ * `guardAndSubmit` describes them, also in a dry run.
  */
 export function watchReaders(
   node: ServedNode,
   change: Change,
 ): (after?: Payload | null) => Omit<Changed, 'seq'> {
   const before = change.kind === 'settings' || change.kind === 'trial' ? null : currentPayload(node);
-  // After a hand-over this node may be a follower already, whose status has no such advice.
+  // Collect the advice for the next leader now. After a hand-over this node may already be a follower, whose
+  // status has no such advice.
   const forNext = before === null ? [] : forNextLeader(node, change, before);
   return (after = currentPayload(node)) => {
     if (before === null || after === null || secretsByKey(before).size === 0) return {};
@@ -53,8 +55,8 @@ export function watchReaders(
 
 // g[impl secret.new-readers]
 /**
- * The members that became readers with `after`, and those that ceased to be. Each field is absent when it is
- * empty. Readers that the `refusal` of a dry run names get no note.
+ * Describes the members that became readers of secrets with `after`, and those that ceased to be. An empty
+ * field is left out. Readers that the `refusal` of a dry run already names get no note.
  */
 export function describeReaderChanges(
   before: Payload,
@@ -99,13 +101,13 @@ export function tokenNotes(node: ServedNode, groups: readonly string[]): readonl
   return describeReaders(after, gainedReaders(current, after), 'can read').map((text) => `${text}.`);
 }
 
-/** Secrets that get a note. */
+/** How many secrets get a note of their own. */
 const namedMax = 10;
 
 // g[impl secret.readers-named]
 /**
- * One sentence for each secret that the change sets, tries or promotes. A revert or a file may give it other
- * readers.
+ * Says who can read each secret that the change sets, tries or promotes, in one sentence each. The operator
+ * needs that, because a revert or a file may give a secret other readers.
  */
 export function readerNotes(before: Payload, after: Payload): readonly string[] {
   const secrets = newSecrets(before, after).filter(isSealed);
@@ -130,7 +132,10 @@ function formerReaderNotes(before: Payload, after: Payload): readonly string[] {
 }
 
 // g[impl secret.exposed]
-/** The own secrets of a removed member go with it, so no later advice of the status can name them. */
+/**
+ * Advises revoking the secrets that only a removed member had. They are deleted together with the member, so
+ * the status cannot name them later.
+ */
 function ofOwnSecrets(before: Payload, after: Payload): readonly SecretAdvice[] {
   const staying = new Set(after.members.map(({ fp }) => fp));
   const kept = new Set(levelSecrets(after).map(({ value }) => value));
@@ -155,7 +160,10 @@ function ofRemoved(node: ServedNode, before: Payload, after: Payload): readonly 
 }
 
 // g[impl secret.next-leader]
-/** Each node has its own record of removals, and no payload tells a member of those before it joined. */
+/**
+ * Lists the exposed secrets for a member that may lead next. Each node has its own record of removals, so
+ * that member does not know of those from before it joined.
+ */
 function forNextLeader(node: ServedNode, change: Change, current: Payload): readonly SecretAdvice[] {
   if (change.kind !== 'hand-over' && !(change.kind === 'standby' && change.add)) return [];
   const exposed = exposedInStatus(node, () => true);
@@ -177,8 +185,9 @@ function exposedInStatus(
 
 // g[impl secret.former-leaders]
 /**
- * The payload does not tell a named reader from a former leader or standby, so only the operator can drop
- * one.
+ * Advises new values for the secrets that a former leader or standby can still read. The payload does not
+ * show whether it reads them by name or only through its former role, so only the operator can remove it as a
+ * reader.
  */
 function ofFormerLeaders(change: Change, before: Payload, after: Payload): readonly SecretAdvice[] {
   const nextLeader = change.kind === 'hand-over' ? change.fp : after.leader_fp;
@@ -202,7 +211,10 @@ function ofFormerLeaders(change: Change, before: Payload, after: Payload): reado
   return [{ code: 'former-leader-reads', message, commands }];
 }
 
-/** A label with blanks or signs of the shell would need quotes. */
+/**
+ * The word for a member in a shell command: its label, or the beginning of its fingerprint if the label would
+ * need quotes.
+ */
 function wordFor(fingerprint: string, label: string | undefined): string {
   return label !== undefined && /^\w[\w.-]*$/.test(label) ? label : fingerprint.slice(0, 16);
 }

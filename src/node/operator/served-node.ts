@@ -8,14 +8,19 @@ import type { AuthorisedKeys } from './keys.ts';
 import type { NodeView } from './node-view.ts';
 import type { NamedMember } from './settings/types.ts';
 
-/** The functions are the daemon's, because they also involve deploying, or the node's machine. */
+/**
+ * A node as its methods use it. The daemon implements these functions, because they also involve deploying or
+ * the node's machine.
+ */
 export interface ServedNode extends NodeView {
   status(): GroveStatus;
-  /** Refuses with `not_found` when the node is in no grove. */
+  /** Lists the other members with their links. Refuses with `not_found` when the node is in no grove. */
   peers(): Result<readonly PeerStatus[], Refusal>;
-  /** By fingerprint. Recently revoked members come last, the latest first. */
+  /**
+   * The state of each member, sorted by fingerprint. Recently revoked members come last, the latest first.
+   */
   memberStates(): readonly KnownMember[];
-  /** Those of these members that have joined and cannot be reached. Waits a few seconds for them. */
+  /** Waits a few seconds for the given members, and returns those that have joined but cannot be reached. */
   stillAway(fingerprints: readonly string[]): Promise<readonly NamedMember[]>;
   /** Whether this leader has links to its members, and none of them answers within a few seconds. */
   hasOnlyDeadLinks(): Promise<boolean>;
@@ -33,8 +38,8 @@ export interface ServedNode extends NodeView {
 }
 
 /**
- * Resolves with the method's result (`grove_id`, `seq`, `members_count`, `leader_fp`, `invite` as they
- * apply). Never rejects.
+ * Executes a command, and resolves with its result: `grove_id`, `seq`, `members_count`, `leader_fp` and
+ * `invite`, as far as they apply. Never rejects.
  */
 export type Execute = (
   command: GroveCommand,
@@ -51,9 +56,10 @@ export type ReviewedChange = Change & { readonly [reviewMark]: true };
 
 // i[impl guards.only-door]
 /**
- * The kinds that need no review. A new kind needs one until it is listed here. A removal and a change of
- * leaders answer an emergency, and must never wait for a check of apps. An enrolment has no operator who
- * could accept a guard, so its token is reviewed instead. The others change no member's values or label.
+ * The kinds of change that need no review. A new kind needs one until it is listed here. A removal and a
+ * change of leaders answer an emergency, and must never wait for a check of apps. An enrolment has no
+ * operator who could accept a guard, so its token is reviewed instead. The others change no member's values
+ * or label.
  */
 export const unreviewedKinds = [
   'revoke',
@@ -77,9 +83,15 @@ export type GroveCommand =
   | {
       readonly type: 'change';
       readonly change: PublishableChange;
-      /** Refused with `current_seq` when another change came first. */
+      /**
+       * The version that must be in force. If another change came first, the command is refused with
+       * `current_seq`.
+       */
       readonly expectSeq?: number;
-      /** Refused with `needs_review` when the change would be published on top of another version. */
+      /**
+       * The version against which the change was reviewed. On top of any other, it is refused with
+       * `needs_review`.
+       */
       readonly reviewedSeq?: number;
       /** The codes of the guards to lift. */
       readonly accept?: readonly string[];
@@ -94,7 +106,7 @@ export type GroveCommand =
       /** The secret of an enrolment token, with which the node first asks the leader to list it. */
       readonly secret?: string;
       readonly acceptRollback?: boolean;
-      /** Leaves the present grove for it. */
+      /** Leaves the present grove in order to join the new one. */
       readonly instead?: boolean;
       readonly requestId?: string;
     }
@@ -111,7 +123,7 @@ export type GroveCommand =
       readonly keepsLeader?: boolean | undefined;
       readonly accept?: readonly string[] | undefined;
     }
-  /** Ends the problem about the undone version whose hash begins so. */
+  /** Ends the problem about the undone version whose hash begins with `hash`. */
   | { readonly type: 'dismiss'; readonly hash: string }
   /** Where a member can be reached now: `ip:port`, `[ip]:port` or `name:port`. */
   | {
@@ -172,7 +184,7 @@ export interface PeerStatus {
   readonly label: string | null;
   readonly connected: boolean;
   readonly direction: 'inbound' | 'outbound' | null;
-  /** What carries the link; null without one. */
+  /** The carrier of the link; null without a link. */
   readonly carrier: 'quic' | 'tcp' | null;
   readonly seq: number | null;
   readonly addresses: readonly string[];
@@ -180,12 +192,12 @@ export interface PeerStatus {
   readonly reached_at?: string;
   /** On the leader: the address that an operator or an invite gave for a member that has linked. */
   readonly given_at?: string;
-  /** Its links come from an address that is not its own, and no dial has reached it. */
+  /** The member's links come from an address that is not its own, and no dial has reached it. */
   readonly behind_nat?: true;
   readonly last_connected_at: string | null;
   readonly last_seen_at: string | null;
   readonly last_error: string | null;
-  /** Of the program there; null while it is not linked. */
+  /** The member's protocol version; null while it is not linked. */
   readonly protocol_version: number | null;
 }
 

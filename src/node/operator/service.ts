@@ -7,7 +7,10 @@ export const serviceDirectory = '/var/lib/seedling';
 
 const unitDirectories = ['/etc', '/usr/local/lib', '/usr/lib', '/lib'];
 
-/** A container has the package too, but no systemd that runs. */
+/**
+ * Whether the data directory is that of the systemd service. Systemd must be running, because a container has
+ * the package's unit file too.
+ */
 export function isService(dataDirectory: string): boolean {
   return (
     resolve(dataDirectory) === serviceDirectory &&

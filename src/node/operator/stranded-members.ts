@@ -1,8 +1,8 @@
 /**
  * Keeps the leader from revoking the last hub that some members know. Reports carry no addresses, so the
- * leader concludes what a member knows: a hub is known to the members that hold a version which lists it, and
- * that were running after it had joined. Where the evidence is missing, the member counts as stranded,
- * because a needless refusal is cheaper than a journey.
+ * leader has to infer what a member knows: a hub is known to the members that hold a version that lists it,
+ * and that were running after it had joined. Where the evidence is missing, the member counts as stranded,
+ * because a needless refusal is cheaper than a journey to its site.
  */
 
 import type { Named } from '../../support/text/index.ts';
@@ -39,8 +39,8 @@ const namedMax = 10;
 const running: readonly KnownMember['state'][] = ['up-to-date', 'applying', 'failing', 'behind'];
 
 /**
- * Null when the removal may go ahead. `successorAt`: the address of a new machine that replaces the hub in
- * the same version.
+ * Refuses to remove a hub that is the last one that some members know. Returns null when the removal may go
+ * ahead. `successorAt` is the address of a new machine that replaces the hub in the same version.
  */
 export function refuseStranding(
   node: ServedNode,
@@ -51,7 +51,10 @@ export function refuseStranding(
 }
 
 // g[impl removal.last-hub]
-/** For members that go in one version: none of them counts as another hub, or as stranded. */
+/**
+ * Like `refuseStranding`, for several members that are removed in one version. None of them counts as a
+ * remaining hub, or as stranded.
+ */
 export function refuseStrandingAll(
   node: ServedNode,
   gone: readonly Named[],
@@ -115,7 +118,8 @@ export function strandedWithout(
 }
 
 /**
- * The members that can be dialled. Where some have a public address, a private one serves its own site only.
+ * Picks the hubs, which are the members that can be dialled. If any has a public address, those with only
+ * private ones are left out, because they serve just their own site.
  */
 function hubsAmong(peers: readonly KnownPeer[]): readonly KnownPeer[] {
   const dialable = peers.filter((peer) => dialledAt(peer).length > 0);

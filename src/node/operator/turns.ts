@@ -2,7 +2,7 @@
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import type { Clock } from '../ports/index.ts';
 
-/** Reading one payload of full size takes about as long. */
+/** How long one piece of work may take. Reading one payload of full size takes about as long. */
 const turnMsMax = 8;
 
 export interface Turns {
@@ -28,8 +28,8 @@ export function passTurn(): Promise<void> {
 }
 
 /**
- * Waits by the machine's own timers, for what happens outside the node. Without `ref`, the process may end
- * meanwhile.
+ * Waits with the machine's real timers, for something that happens outside the node. With `ref: false`, the
+ * process may end meanwhile.
  */
 export function passTime(delayMs: number, { ref = true } = {}): Promise<void> {
   return setTimeout(delayMs, undefined, { ref });

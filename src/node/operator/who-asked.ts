@@ -8,7 +8,9 @@ import type { AskedBy } from './results.ts';
 import { type OperatorRole, refuseBelow } from './roles.ts';
 
 // i[impl request.user]
-/** `actor` keeps the fields that programs know; the system's user stands beside it. */
+/**
+ * Splits a stored actor into `actor`, with the fields that programs know, and the system's `user` beside it.
+ */
 export function whoAsked(asked: RequestActor): AskedBy;
 export function whoAsked(asked: RequestActor | null): AskedBy | { actor: null; user: null };
 export function whoAsked(asked: RequestActor | null) {
@@ -27,8 +29,9 @@ export function recordAudit(
 
 // g[impl run.recorded]
 /**
- * The first line of a stored `run` holds the command's words. Any of them may be a secret, so only admins get
- * that line. An entry that 0.15.0 has written has no second line.
+ * The summary of an audit entry as a role may see it. The first line of a stored `run` holds the command's
+ * words. Any of them may be a secret, so only admins get that line. An entry that 0.15.0 has written has no
+ * second line.
  */
 export function auditSummaryFor(role: OperatorRole, { method, summary }: AuditEntry): string {
   if (method !== 'run') return summary;

@@ -1,7 +1,10 @@
 /** Bounds how often something happens in a minute. */
 
 // g[impl enrolment.passed-bounds]
-/** Counts by the fingerprint of a peer, so a new link gives it no new allowance. */
+/**
+ * Allows each peer `perMinuteMax` actions in a minute. They are counted by fingerprint, so a new link gives a
+ * peer no new allowance.
+ */
 export function allowanceOf(elapsedMs: () => number, perMinuteMax: number) {
   const counts = new Map<string, number>();
   let sinceMs = elapsedMs();

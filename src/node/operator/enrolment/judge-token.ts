@@ -25,18 +25,19 @@ export function opensGate(use: TokenUse, now: number): boolean {
   if (state === 'valid' || state === 'withdrawn') return state === 'valid';
   const { token, enrolments } = use;
   const endedAt = enrolments.length >= token.usesMax ? enrolments.at(-1)?.at : token.expiresAt;
-  // An end far in the future means that the clock went back.
+  // Take the distance in both directions, because an end far in the future means that the clock was set back.
   return Math.abs(now - (parseTimestamp(endedAt ?? '') ?? 0)) < enrolmentLimits.explainMs;
 }
 
 // g[impl enrolment.end] g[impl enrolment.once]
 /**
- * The reason for refusing this machine; null when it may come. A machine whose use was counted before it was
- * published needs no second one.
+ * The reason for refusing this machine, or null if it may enrol. A machine whose use of the token was
+ * counted, but that was never published, needs no second use.
  */
 export function refusalOfToken(use: TokenUse, fingerprint: string, now: number): Refusal | null {
   const earlier = use.enrolments.find((enrolment) => enrolment.fingerprint === fingerprint);
-  // The machine is not a member: members connect without a token.
+  // A machine that once enrolled must have been revoked, because a current member never gets as far as this
+  // check.
   if (earlier !== undefined && earlier.label !== null) return refuseRevoked;
   const state = stateOfToken(use, now);
   if (state === 'valid' || (state === 'used-up' && earlier !== undefined)) return null;
@@ -57,7 +58,10 @@ export function refusalOfToken(use: TokenUse, fingerprint: string, now: number):
 const advice =
   'run `seedling-ctl token create` on the leader for another one, or invite this machine there: `seedling-ctl token refused` lists it';
 
-/** `unauthorized` tells the machine that only an operator can change the answer. */
+/**
+ * Builds the refusal of a token. Its code `unauthorized` tells the machine that only an operator can change
+ * the answer.
+ */
 export function refuseToken(why: string): Refusal {
   return { code: 'unauthorized', message: `${why}; ${advice}` };
 }
@@ -69,7 +73,10 @@ export const refuseRevoked: Refusal = {
     'this machine was a member and was revoked, and no token brings it back: run `seedling-ctl invite FINGERPRINT LABEL` on the leader',
 };
 
-/** `label`: of the member with that key, if it has been published. */
+/**
+ * Builds the refusal of a machine that has the key of another one. `label` is that of the member with the
+ * key, if it has been published.
+ */
 export function refuseCopy(label: string | undefined): Refusal {
   const other = label === undefined ? 'another machine that enrols' : `the member ${label}`;
   return {

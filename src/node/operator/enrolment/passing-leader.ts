@@ -21,7 +21,7 @@ import type { EnrolmentService } from './service.ts';
 export interface Passing {
   readonly lines: EnrolmentLines;
   readonly signer: Signer;
-  /** Milliseconds by a clock that nobody sets. */
+  /** Milliseconds of a monotonic clock. */
   elapsedMs(): number;
 }
 
@@ -30,7 +30,7 @@ interface LeaderOptions extends Passing {
   reportFault(method: string, error: unknown): void;
 }
 
-/** An answer has to fit a short line. */
+/** An invite is cut to this many addresses, because the answer has to fit into a short line. */
 const invitersMax = 6;
 const namesMax = 2;
 const refusalCharactersMax = 600;
@@ -81,8 +81,8 @@ export function takePassedEnrolments(options: LeaderOptions) {
     if (outcome.ok) withdrawSpentOffer();
   }
   /**
-   * After the step of the actors in which the link is greeted or the line is read: the enrolment service asks
-   * the actors.
+   * Runs `work` after the actors' current step. Greetings and lines arrive inside a step, and the enrolment
+   * service cannot ask the actors before it has ended.
    */
   function afterStep(work: () => void | Promise<void>): void {
     Promise.resolve()

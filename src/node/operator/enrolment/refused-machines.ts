@@ -16,7 +16,10 @@ type Entry = { readonly machine: Asking; readonly key: string | undefined; reado
 // g[impl enrolment.refused]
 export class RefusedMachines {
   readonly #clock: { now(): number; elapsedMs(): number };
-  /** Each by fingerprint, in the order of the last request. The times are by `elapsedMs`. */
+  /**
+   * The refused machines that showed a token, and those that did not. Each map is keyed by fingerprint and
+   * ordered by the last request, with times from `elapsedMs`.
+   */
   readonly #withToken = new Map<string, Entry>();
   readonly #strangers = new Map<string, Entry>();
 
@@ -26,7 +29,8 @@ export class RefusedMachines {
 
   note(asking: Asking, key = this.keyOf(asking.fingerprint)): void {
     const { fingerprint } = asking;
-    // A gate that has shut since says less than the token that the machine showed before.
+    // If the machine showed a token before the gate shut, keep that entry, because it tells the operator
+    // more.
     const shown = asking.cause === 'gate-shut' ? this.#withToken.get(fingerprint)?.machine : undefined;
     const machine = shown ?? asking;
     const [list, most] =
@@ -44,7 +48,9 @@ export class RefusedMachines {
     return (this.#withToken.get(fingerprint) ?? this.#strangers.get(fingerprint))?.key;
   }
 
-  /** Those with a token first, and of each kind the latest first. */
+  /**
+   * Lists the refused machines. Those with a token come first, and within each kind the latest comes first.
+   */
   list(): readonly RefusedMachine[] {
     const [nowMs, elapsedMs] = [this.#clock.now(), this.#clock.elapsedMs()];
     return [...this.#strangers.values(), ...this.#withToken.values()]

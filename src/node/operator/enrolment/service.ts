@@ -40,7 +40,7 @@ import { TokenEnds } from './token-ends.ts';
 
 /** What the enrolment service reads of its node. The simulation has its own. */
 export interface EnrolmentControl {
-  /** Needed for the list of refused machines only. */
+  /** This node's fingerprint. Only the list of refused machines needs it. */
   readonly ownFingerprint?: string;
   status():
     | { readonly is_member: false; readonly own_fp: string }
@@ -56,7 +56,7 @@ export interface EnrolmentControl {
     readonly Pick<PeerStatus, 'fingerprint' | 'connected' | 'reached_at' | 'given_at'>[],
     Refusal
   >;
-  /** Needed for that list, and for tokens with groups. */
+  /** The version in force. Only the list of refused machines and tokens with groups need it. */
   version(): Result<Payload, Refusal>;
 }
 
@@ -75,15 +75,15 @@ export interface EnrolmentServiceOptions {
   readonly timers: Timers;
   /** Wall-clock time in milliseconds. */
   now(): number;
-  /** Milliseconds by a clock that nobody sets, and that goes on while the machine sleeps. Default: `now`. */
+  /** Milliseconds of a monotonic clock that goes on while the machine sleeps. Default: `now`. */
   readonly elapsedMs?: (() => number) | undefined;
   /** Called when the store fails outside a request. */
   readonly failed?: (error: unknown) => void;
-  /** The 32 random bytes of a secret. Default: the system's. */
+  /** The source of the 32 random bytes of a secret. The default is the system's. */
   readonly randomBytes?: (length: number) => Uint8Array;
   /** Whether the grove removed this member. */
   wasRevoked(fingerprint: string): boolean;
-  /** What a new member dials. */
+  /** Builds the invite with the addresses that a new member dials. */
   invite(): Result<Invite, Refusal>;
 }
 
@@ -104,14 +104,14 @@ type AdmissionResult = Result<Admission, Refusal>;
 type TokenResult = { readonly token: StoredToken } | { readonly reason: Refusal };
 
 export interface EnrollingMachine {
-  /** Proved by the handshake. */
+  /** The machine's fingerprint, as the handshake proved it. */
   readonly fingerprint: string;
   /** The public key that has this fingerprint. */
   readonly key?: string | undefined;
   readonly host: string;
-  /** Random, and the same in each request of one machine. Optional in a request. */
+  /** A random id that is the same in every request of one machine. A request need not have it. */
   readonly machineId?: string | undefined;
-  /** As `RefusedMachine.from`. */
+  /** Where the request came from, as in `RefusedMachine.from`. */
   readonly from?: string | undefined;
 }
 
@@ -139,8 +139,8 @@ export class EnrolmentService {
 
   // g[impl enrolment.gate]
   /**
-   * Whether this key passes the trust gate. A member does, because the answer to its first request may have
-   * been lost.
+   * Whether this key passes the trust gate. A member always passes, because the answer to its first request
+   * may have been lost.
    */
   admits(fingerprint: string): boolean {
     const nowMs = this.#options.now();
@@ -157,12 +157,14 @@ export class EnrolmentService {
     this.#refused.note({ fingerprint, cause, token: null, groups: [], host: null, from });
   }
 
-  /** Where a machine is that asked this member, for `RefusedMachine.from`. */
+  /** Describes the origin of a request that this member passed on, for `RefusedMachine.from`. */
   through(member: string): string {
     return `through ${this.#labelOf(member) ?? shortFingerprint(member)}`;
   }
 
-  /** Empty on a node that does not lead. */
+  /**
+   * Lists the refused machines that are still not members. The list is empty on a node that does not lead.
+   */
   refused(): readonly RefusedMachine[] {
     const asked = this.#refused.list();
     const current = asked.length === 0 ? undefined : this.#options.control.version();
@@ -240,12 +242,12 @@ export class EnrolmentService {
     return this.#ends.tokens().map((token) => viewOf(this.#useOf(token), this.#options.now()));
   }
 
-  /** `hash` is of a token in the list. Idempotent. */
+  /** Withdraws the stored token with this hash. Idempotent. */
   withdraw(hash: string): void {
     this.#options.store.withdraw(hash, formatTimestamp(this.#options.now()));
   }
 
-  /** The tokens with which this key came, unless they are withdrawn. */
+  /** The tokens with which this key enrolled, except withdrawn ones. */
   tokensOf(
     fingerprint: string,
   ): readonly { readonly id: string; readonly hash: string; readonly isValid: boolean }[] {
@@ -273,7 +275,7 @@ export class EnrolmentService {
     return [...new Set(filling.flatMap(({ groups = [] }) => groups))];
   }
 
-  /** Tokens by their short names. */
+  /** Lists the short id and the hash of each token. */
   ids(): readonly { readonly id: string; readonly hash: string }[] {
     return this.#options.store.tokens().map(({ hash }) => ({ id: enrolmentTokenId(hash), hash }));
   }
@@ -296,7 +298,10 @@ export class EnrolmentService {
     }
   }
 
-  /** `label`: a member has the machine's key already. Keeps the id of a machine that may come. */
+  /**
+   * Judges a request. Returns the token that admits the machine, a refusal, or the `label` of the member that
+   * already has its key. Stores the id of a machine that is not refused.
+   */
   #judge(hash: string, machine: EnrollingMachine): TokenResult | { readonly label: string } {
     const { fingerprint, machineId } = machine;
     const leading = this.#leading();
@@ -309,7 +314,10 @@ export class EnrolmentService {
     return judged;
   }
 
-  /** The token with which a machine that is no member may come. Notes a refusal. */
+  /**
+   * Finds the token that admits a machine that is not a member. A refused machine is noted in the list for
+   * operators.
+   */
   #judgeToken(
     hash: string,
     groveId: string,
@@ -375,8 +383,8 @@ export class EnrolmentService {
     const actor = { kind: 'token', id, display: `enrolment token ${id}` };
     const change = { kind: 'enrol' as const, newcomers, ...(message === null ? {} : { message }) };
     this.#options.publish(change, actor, (outcome) => {
-      // A change that came first may have made the groups conflict, and then nobody was added. Each new try
-      // has fewer groups.
+      // An earlier change may have made the token's groups conflict, so that nobody was added. Then publish
+      // again with the groups that still fit. Each new try has fewer groups.
       const fitting = this.#groupsFor(token);
       const isLeftOut = () => applicants.every(({ fingerprint }) => this.#labelOf(fingerprint) === undefined);
       if (outcome.ok && fitting.joined.length < joined.length && isLeftOut())
@@ -389,7 +397,10 @@ export class EnrolmentService {
   }
 
   // g[impl capacity.token]
-  /** No operator sees the answer that a machine gets from a full grove. */
+  /**
+   * Notes the machines that did not fit into a full grove as refused, because no operator sees the answer
+   * that they get.
+   */
   #noteUnfitting(
     { hash, groups = [] }: StoredToken,
     applicants: readonly Applicant[],
@@ -409,7 +420,10 @@ export class EnrolmentService {
       : { joined: groups, leftOut: [], message: null };
   }
 
-  /** Never throws: a failing store is an answer. */
+  /**
+   * Stores who was admitted, and answers each applicant. Never throws, because a failure of the store becomes
+   * the applicant's answer.
+   */
   #answer(
     hash: string,
     applicants: readonly Applicant[],
@@ -443,7 +457,8 @@ export class EnrolmentService {
     const first = store.machineOf(groveId, fingerprint);
     if (first !== null) return first !== machineId;
     if (fingerprint === control.status().own_fp) return true;
-    // A member that was invited by hand showed no id, but a linked member has joined and does not ask.
+    // A member that was invited by hand never showed an id. If it has a link, the request comes from a copy,
+    // because a linked member has joined and does not ask.
     if (machineId === undefined || this.#labelOf(fingerprint) === undefined) return false;
     const peers = control.peers();
     return peers.ok && peers.value.some((peer) => peer.fingerprint === fingerprint && peer.connected);
@@ -474,7 +489,10 @@ export class EnrolmentService {
 }
 
 // g[impl enrolment.reachable]
-/** The leader, and the first members of the invite that can be dialled. */
+/**
+ * The nodes that a machine with the token asks: the leader, and the first members of the invite that can be
+ * dialled.
+ */
 function askedWithToken({ inviters, leader_fp }: Invite, control: EnrolmentControl): readonly string[] {
   const peers = control.peers();
   const reached = new Set((peers.ok ? peers.value : []).filter(canBeDialled).map((peer) => peer.fingerprint));
@@ -527,7 +545,7 @@ function viewOf(use: TokenUse, now: number): ListedToken {
 export interface TokenGroups {
   readonly joined: readonly string[];
   readonly leftOut: readonly string[];
-  /** For the history: why groups were left out; null when none was. */
+  /** The message for the history that says why groups were left out, or null if none was. */
   readonly message: string | null;
 }
 

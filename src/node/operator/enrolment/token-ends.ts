@@ -1,7 +1,8 @@
 /**
- * Keeps the end of each token right when the wall clock is stepped. A token of this run lasts its duration,
- * and its date follows the clock. For a token of an earlier run only the date tells how long the node was
- * off, so it ends at that date or when the time that it had left is over, whichever is first.
+ * Keeps the end of each token right when the wall clock is stepped. A token that was made since the node's
+ * start lasts for its duration, and its date is corrected to follow the clock. For an older token only the
+ * date tells how long the node was off. It therefore ends at that date or when its remaining time is over,
+ * whichever comes first.
  */
 import type { EnrolmentStore, StoredToken } from '../../ports/enrolment-store.ts';
 import { formatTimestamp, parseTimestamp } from '../../protocol/index.ts';
@@ -12,25 +13,25 @@ export interface TokenEndsOptions {
   readonly timers: Timers;
   /** Wall-clock time in milliseconds. */
   now(): number;
-  /** Milliseconds by a clock that nobody sets. */
+  /** Milliseconds of a monotonic clock. */
   elapsedMs(): number;
-  /** The store failed while a timer or the stop of the node noted the ends. */
+  /** Called when the store fails while the ends are being stored from a timer or at the node's stop. */
   failed(error: unknown): void;
 }
 
 interface Deadline {
-  /** By `elapsedMs`. */
+  /** When the token ends, by the clock `elapsedMs`. */
   readonly atMs: number;
   readonly isOfThisRun: boolean;
 }
 
 const lookEveryMs = 60_000;
 /**
- * The time left is stored this seldom, to spare the disk. A crash together with a wrong clock prolongs a
- * token by as much.
+ * How often a token's remaining time is stored. It is seldom, to spare the disk. A crash together with a
+ * wrong clock can prolong a token by this much.
  */
 const noteEveryMs = 10 * 60_000;
-/** A smaller difference between the two clocks is no step. */
+/** The smallest difference between the two clocks that counts as a step of the wall clock. */
 const stepMsMin = 5_000;
 
 // g[impl enrolment.clock]
@@ -55,7 +56,10 @@ export class TokenEnds {
     this.#look(noteEveryMs);
   }
 
-  /** All tokens with their present ends. Stores a token's expiry before returning it. */
+  /**
+   * Lists all tokens with their corrected ends. If a token has expired, that is stored before the token is
+   * returned.
+   */
   tokens(): readonly StoredToken[] {
     return this.#settle(noteEveryMs);
   }
@@ -89,7 +93,7 @@ export class TokenEnds {
   #withPresentEnd(token: StoredToken, noteAfterMs: number): StoredToken {
     const [nowMs, elapsedMs] = [this.#options.now(), this.#options.elapsedMs()];
     const byDateMs = (parseTimestamp(token.expiresAt) ?? 0) - nowMs;
-    // An earlier program noted no time left: the token has at most its whole duration.
+    // A token from an earlier release has no stored remaining time, so assume its whole duration.
     const notedMs = token.leftMs ?? byDateMs + nowMs - (parseTimestamp(token.createdAt) ?? nowMs);
     const known = this.#deadlines.get(token.hash) ?? { atMs: elapsedMs + notedMs, isOfThisRun: false };
     const byDurationMs = known.atMs - elapsedMs;

@@ -1,4 +1,4 @@
-/** `/grove/…`: founding and leaving a grove, and how it stands. */
+/** The methods `/grove/…` that found and leave a grove, and report its state. */
 
 import * as z from 'zod';
 import { fingerprintProblem, plainFingerprint } from '../../../support/text/index.ts';
@@ -105,7 +105,10 @@ export const groveMethods = {
 };
 
 // g[impl dial.told]
-/** A member or, on a node that may have missed versions, a hub that only those versions list. */
+/**
+ * Finds the member that an address is for. A node that may have missed versions also accepts an unknown
+ * fingerprint, because it may be that of a hub that only those versions list.
+ */
 function findPeer({ node }: MethodCall, name: string): Result<{ readonly fingerprint: string }, Refusal> {
   const member = findMember(node, name);
   if (member.ok || member.reason.code !== 'not_found') return member;

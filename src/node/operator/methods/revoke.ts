@@ -50,13 +50,14 @@ export const revokeMethods = {
       const keys = found.value;
       const { leader_fp, seq, members } = current.value;
       const stranding = refuseStrandingAll(call.node, keys);
-      // On another node a recovery would take the grove over. The removal is refused there, with the leader's
-      // name.
+      // Only the leader recovers as part of a removal. On another node a recovery would take the grove over,
+      // so there the removal is refused with the leader's name.
       const mayRecover =
         leader_fp === call.node.ownFingerprint && keys.every(({ fingerprint }) => fingerprint !== leader_fp);
       let { expect_seq } = options;
       let answer: Revoked = { seq, members_count: members.length };
-      // The recovery comes first: a wrong key then changes nothing, and no removed key can lead for a moment.
+      // Recover before removing. A wrong recovery key then changes nothing, and no removed key can lead even
+      // for a moment.
       if (recovery !== undefined && mayRecover) {
         const recovered = await change(call, { kind: 'take-over', recovery }, options, numbered, stranding);
         if (!recovered.ok) return recovered;
@@ -109,7 +110,7 @@ type Found = ReturnType<typeof findMember>;
 
 type Key = Named & { readonly isMember: boolean };
 
-/** Each key once. One unknown name refuses all. */
+/** Finds the keys that the names mean, without duplicates. One unknown name refuses the whole request. */
 function findKeys(
   call: MethodCall,
   current: Payload,
@@ -128,7 +129,7 @@ function findKeys(
   return { ok: true, value: [...keys.values()] };
 }
 
-/** A key that was removed earlier and can still lead. */
+/** Finds a key that was removed earlier and can still lead. Returns `otherwise` if there is none. */
 function findRemovedKey({ node }: MethodCall, name: string, otherwise: Found): Found {
   if (!otherwise.ok && otherwise.reason.code !== 'not_found') return otherwise;
   const removed = leadingKeys(node)
@@ -175,7 +176,7 @@ function describeRevoked(
   });
 }
 
-/** The members that get a note of their own. */
+/** How many revoked members get a note of their own. */
 const notesMax = 10;
 
 function droppedNotes(revoked: readonly RevokedMember[], seq: number): readonly string[] {

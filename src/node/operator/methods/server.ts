@@ -112,12 +112,12 @@ export const serverMethods = {
     role: 'read',
     params: () =>
       z.strictObject({
-        /** Empty: everything that is kept. */
+        /** The id after which the events begin. An empty id asks for all stored events. */
         since: z
           .string()
           .regex(/^[0-9A-Za-z_-]{0,64}$/, 'must be the id of an event')
           .optional(),
-        /** False: the stream ends after the stored events. */
+        /** When false, the stream ends after the stored events. */
         follow: z.boolean().optional(),
       }),
     result: result<{ readonly since: string }>(),

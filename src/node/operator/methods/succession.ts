@@ -1,4 +1,4 @@
-/** `/grove/take-over` and its neighbours: how a grove gets a leader when its own is lost. */
+/** `/grove/take-over` and related methods, which give a grove a new leader when its own is lost. */
 
 import * as z from 'zod';
 import {
@@ -28,7 +28,7 @@ import type { Changed, Dismissed, FoundedAgain, Recovered, TakenOver } from '../
 import { hashSchema } from '../schemas.ts';
 import { recordAudit } from '../who-asked.ts';
 
-/** Versions that an answer lists for review. `grove history` has the earlier ones. */
+/** How many versions an answer lists for review. `grove history` has the earlier ones. */
 const unreviewedMax = 10;
 
 // i[impl grove.succession]
@@ -54,7 +54,8 @@ export const successionMethods = {
         ...(althoughRemoved === true ? { althoughRemoved } : {}),
       };
       const before = wantedVersion(call.node);
-      // The other members may be unreachable. The supervisor still listens to those that it reaches.
+      // A takeover always accepts the guard `holding`, because the other members may be unreachable. The
+      // supervisor still listens to those that it reaches.
       const accept = [...(options.accept ?? []), 'holding'];
       const outcome = await change(call, wanted, { ...options, accept }, membership);
       if (!outcome.ok || !before.ok) return outcome;
@@ -88,7 +89,7 @@ export const successionMethods = {
       return { ok: true, value: { seed } };
     },
   }),
-  /** Deletes that key from the data directory. Its seed proves that the caller has a copy. */
+  /** Deletes the recovery key from the data directory. Its seed proves that the caller has a copy. */
   '/grove/recovery-key/forget': method({
     role: 'admin',
     params: () => z.strictObject({ seed: z.string().max(64) }),
@@ -143,7 +144,7 @@ export const successionMethods = {
       }),
     result: result<FoundedAgain>(),
     run: async (call, { from, keep_leader: keepsLeader, ...accepting }) => {
-      // The history ends with the old grove.
+      // Read the history now, because it is deleted with the old grove.
       const recent = from === undefined ? await entriesInForce(call.node, unreviewedMax) : [];
       const command = { type: 'found-again', from, keepsLeader, ...accepting } as const;
       const outcome = await call.node.execute(command, call.actor);
@@ -158,7 +159,7 @@ export const successionMethods = {
       return { ok: true, value: { grove_id, seq, members_count, invite: text, secrets_to_set, ...summary } };
     },
   }),
-  /** Accepts that the changes of such a version stay undone, or what a healed member has lost. */
+  /** Accepts that a lost version's changes stay undone, or what a healed member has lost. */
   '/grove/undone/dismiss': method({
     role: 'admin',
     params: () => z.strictObject({ hash: hashSchema }),
@@ -177,7 +178,8 @@ export const successionMethods = {
 };
 
 /**
- * The base version of the recovery `seq`, and the content that it dropped. `before` is the replaced payload.
+ * Describes the recovery that was published as version `seq`: the version that it builds on, and what it
+ * dropped. `before` is the payload that it replaced.
  */
 async function describeRecovery(
   call: MethodCall,

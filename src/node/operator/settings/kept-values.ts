@@ -18,7 +18,10 @@ export function membersGetting(grove: Assignments, name: string, on: string | un
   return membersOf(grove, on).filter((fp) => !keeping.has(fp));
 }
 
-/** A member that is exempt from an app has no release, and gets no note. */
+/**
+ * Notes on the members and groups that keep a value of their own, and so do not get the one set at `on`. A
+ * member that is exempt from an app has no release, and gets no note.
+ */
 export function keptValueNotes(grove: Assignments, name: string, on: string | undefined): readonly string[] {
   const notes = narrowerValues(grove, name, on)
     .filter((value) => value.kind !== 'app' || isSealed(value) || value.value !== '')

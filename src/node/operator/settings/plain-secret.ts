@@ -1,4 +1,7 @@
-/** The guard against a password in plain text. No later version takes it out of the members' histories. */
+/**
+ * The guard against a password in plain text. Once it is published, no later version can take it out of the
+ * members' histories.
+ */
 
 import { isPrivateKey, secretByMistake } from '../../../support/text/index.ts';
 import { guarded, type Refused } from '../../protocol/index.ts';

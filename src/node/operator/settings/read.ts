@@ -9,7 +9,7 @@ import { Names } from './names.ts';
 import type { LevelParam, NamedMember } from './types.ts';
 import { showValue } from './views.ts';
 
-/** `groups` is absent for a member without any. */
+/** Lists the members with their groups. `groups` is absent for a member without any. */
 export function readMembers(
   node: NodeView,
 ): Result<readonly (NamedMember & { readonly groups?: readonly string[] })[], Refusal> {
@@ -23,7 +23,7 @@ export function readMembers(
   return { ok: true, value: members };
 }
 
-/** The values of a member or a group. With `only`: the value of that param. */
+/** Lists the values of a member or a group, or just that of the param `only`. */
 export function readLevel(
   node: NodeView,
   named: string,
@@ -35,7 +35,7 @@ export function readLevel(
   if (!current.ok) return current;
   const level = new Names(current.value).level(named);
   if (!level.ok) return level;
-  // Only of its own values does a node note when they changed.
+  // A node records the version of the last change only for its own values, so other plain values have none.
   const changedAt = new Map(
     own.value.map(({ name, group, member, tried = false, version_seq }) => {
       const on = group ?? member?.fingerprint;

@@ -7,7 +7,7 @@ export interface NamedMember {
   readonly label: string;
 }
 
-/** The level that a value stands on. */
+/** The level on which a value is set. */
 export interface ValueSource {
   readonly source: 'grove' | 'group' | 'member';
   readonly group?: string;
@@ -30,14 +30,14 @@ export interface ShownValue extends ValueSource, SecretReaders {
   readonly kind: Param['kind'];
   /** Empty for a secret. */
   readonly value: string;
-  /** Of a signed app: the SHA-256 of its definition, and the fingerprint of the SSH key in its signature. */
+  /** For a signed app: the SHA-256 of its definition, and the fingerprint of the SSH key in its signature. */
   readonly digest?: string;
   readonly signer?: string;
 }
 
 /** A value of another member, or of a group. */
 export interface LevelParam extends ShownValue {
-  /** The version that last changed it; null for a plain value that this node does not have itself. */
+  /** The version that last changed the value; null for a plain value that this node does not have itself. */
   readonly version_seq: number | null;
 }
 
