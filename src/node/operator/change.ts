@@ -96,7 +96,8 @@ export async function unlessOutdated<Value>(
   const copy = store.note(copyNote);
   const isUnproven = copy !== null && (copy.isOutdated || copy.seq === system.membership?.version.seq);
   if (!isUnproven || command.change.kind === 'take-over') return send(command);
-  // A change that expects another version must fail on this one too.
+  // If the change expects another version than the copy's, expect the impossible version 0, so that this
+  // first try fails.
   const expectSeq = (command.expectSeq ?? copy.seq) === copy.seq ? copy.seq : 0;
   const outcome = await send({ ...command, expectSeq });
   const isOvertaken = !outcome.ok && outcome.reason.details?.current_seq !== undefined;

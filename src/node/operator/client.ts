@@ -148,7 +148,8 @@ function clientOn(connection: Connection, options: Connected): OperatorClient {
       resolve(over);
     });
   });
-  // Events may come before the answer to the subscription was read.
+  // Accept the node's streams from the start, because events may arrive before the answer to the subscription
+  // has been read.
   connection.onStream((stream) => {
     if (stream.kind === 'unidirectional' && reader !== null) reader.attach(stream);
     else if (stream.kind === 'bidirectional' && takeFeed !== null) takeFeed(new LineStream(stream));

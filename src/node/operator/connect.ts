@@ -20,7 +20,7 @@ export interface ConnectOperatorOptions extends Omit<ConnectOptions, 'endpoint'>
 }
 
 export interface ClosableOperatorClient extends OperatorClient {
-  /** Resolves when the socket is free. */
+  /** Closes the connection, and resolves when its socket has been freed. */
   dispose(): Promise<void>;
 }
 

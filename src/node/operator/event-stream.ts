@@ -6,7 +6,7 @@ import type { Connection } from '../transport/types.ts';
 import { whoAsked } from './who-asked.ts';
 
 export interface EventsWanted {
-  /** Events after this id. */
+  /** The stream begins with the first event after this id. */
   readonly since: string;
   /** Continue with new events after the stored ones. */
   readonly follow: boolean;
@@ -61,7 +61,8 @@ export function streamEvents(
     if (!stream.write(line)) waiting = line;
     return waiting === null;
   });
-  // `subscribe` may have delivered, and finished, before it returned.
+  // Close the subscription now if the stream already ended while `subscribe` was delivering the stored
+  // events.
   if (closed) subscription.close();
   return { close: finish };
 }

@@ -12,7 +12,7 @@ export const operatorLimits = {
   requestDeadlineMs: 10_000,
   /** A client must have read its answer within this time. */
   answerDeadlineMs: 30_000,
-  /** Operator connections at once. */
+  /** How many connections of operators may be open at once. */
   connectionsMax: 64,
   /** Connections of one key at once, enough for several command lines and a web page. */
   connectionsPerKeyMax: 32,
@@ -33,19 +33,19 @@ export function operatorLimitsOf(capacityBytes = 0, limits = operatorLimits): Op
   return { ...limits, requestBytesMax, requestDeadlineMs };
 }
 
-/** Keys a node authorises at once, from the database and from the file. */
+/** How many keys a node may authorise in its database, and how many in its file. */
 export const operatorKeysMax = 1_000;
 /** Bytes of `authorized_keys`; a longer file is not read. */
 export const keysFileBytesMax = 262_144;
-/** Bytes handed to a stream in one piece. */
+/** The most bytes that are handed to a stream in one piece. */
 export const writeChunkBytesMax = 16_384;
 /**
  * Entries of one list in a change of params: more than the values of all levels that a payload has room for.
  */
 export const applyChangesMax = scaledBound(8_192, capacityBytesMax);
-/** Groups that one invite or one token names. */
+/** The most groups that one invite or one token may name. */
 export const newcomerGroupsMax = 16;
-/** The message that is kept with a version. */
+/** The longest message that an operator can attach to a version. */
 export const messageCharactersMax = 500;
 export const bakeSecondsDefault = 300;
 /** Operations in one answer of `/apps/show`. */
@@ -59,7 +59,7 @@ export const auditLinesDefault = 50;
 export const eventLineBytesMax = 1_048_576;
 /** Longest time for which one `/server/debug` request collects data. */
 export const debugSecondsMax = 30;
-/** Members that one command names as the readers of a secret. */
+/** The most members that one command may name as the readers of a secret. */
 export const secretReadersMax = 256;
-/** Pieces in one request of an upload. Each may cost the node a write. */
+/** The most pieces in one request of an upload. Each may cost the node a write. */
 export const uploadPiecesMax = 64;

@@ -106,7 +106,6 @@ export interface ResultType<Value> {
   readonly type?: Value;
 }
 
-/** Declares a method's result. */
 export function result<Value>(): ResultType<Value> {
   return {};
 }

@@ -7,6 +7,6 @@ export interface NodeView {
   readonly store: GroveStore;
   readonly clock: Clock;
   readonly ownFingerprint: string;
-  /** Absent where the disk is simulated. */
+  /** The node's data directory. Absent in the simulation, which has no real disk. */
   readonly dataDir?: string;
 }

@@ -175,7 +175,7 @@ export type GroveStatus =
       readonly was_dialled: boolean;
       readonly problems: readonly Problem[];
       readonly advice: readonly Advice[];
-      /** Absent while the stored version cannot be read. */
+      /** The room left in a version. Absent while the stored version cannot be read. */
       readonly room?: Room;
     };
 

@@ -91,6 +91,6 @@ function finishCopy(copyPath: string, path: string): void {
       details: { path },
     });
   }
-  // The copy is one file, without a write-ahead log beside it.
+  // Turn off write-ahead logging, so that the copy is a single file.
   copy.pragma('journal_mode = delete');
 }

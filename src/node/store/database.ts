@@ -232,7 +232,6 @@ export class SqlConnection {
     wrapErrors(this.path, () => this.#database.close());
   }
 
-  /** Closes the connection when the block of its `using` ends. */
   [Symbol.dispose](): void {
     this.close();
   }

@@ -52,7 +52,7 @@ export function floorsTable(connection: SqlConnection): FloorsTable {
   };
 }
 
-/** The floor at this version of the grove that `leaderFingerprint` began. */
+/** Builds the floor at a version. The grove is identified by its id and by the leader that began it. */
 export function floorAt(
   groveId: string,
   leaderFingerprint: string,

@@ -61,7 +61,7 @@ export interface OpenDatabase extends Connections {
 
 /** Describes how far the rows of a database can be trusted. */
 export interface SavedRows {
-  /** Now, RFC 3339 UTC. */
+  /** The current time, in RFC 3339 UTC. */
   readonly at: string;
   /** The database is at least as new as the recovery file. */
   readonly isCurrent: boolean;

@@ -37,7 +37,8 @@ export function openSqlite(
  */
 function cure(): string {
   const directory = dirname(createRequire(import.meta.url).resolve('better-sqlite3/package.json'));
-  // The Debian package and the archive carry neither SQLite's sources nor npm.
+  // The binary cannot be built from the Debian package or the archive, which carry neither SQLite's sources
+  // nor npm.
   if (!existsSync(join(directory, 'deps'))) return "install Grove's package or archive again";
   return `build it with \`cd '${directory.replaceAll("'", "'\\''")}' && npm run build-release\``;
 }

@@ -44,7 +44,7 @@ export function replacedTable(connection: SqlConnection, damage: DamageReport): 
   function toRow({ undoneJson, ...row }: ReplacedColumns): ReplacedRow {
     try {
       if (undoneJson === null) return { ...row, undone: null };
-      // Rows that an earlier program stored have no lists of standbys.
+      // Rows that an earlier release stored have no lists of standbys, so default to empty ones.
       const undone: UndoneChanges = { standbysBack: [], standbysLost: [], ...JSON.parse(undoneJson) };
       return { ...row, undone };
     } catch {

@@ -14,7 +14,7 @@ export interface WireTarget {
   readonly source: ListenAddress;
   /** True when any key may answer the dial. This node then does not reveal its listening port. */
   readonly isUnpinned?: boolean;
-  /** The path may drop long packets. */
+  /** True if the path to the address may drop long packets. */
   readonly isNarrow?: boolean;
   /**
    * Reports that the system cannot reach the address, with the system's error code. `detail` explains the

@@ -31,7 +31,7 @@ export interface ConnectionOptions {
    * `admit` or `closeNow` on the connection.
    */
   established(connection: CarriedConnection): void;
-  /** The connection failed before the trust gate admitted it. */
+  /** Called when the connection fails before the trust gate has admitted it. */
   failed(end: LinkClosed): void;
   streamRefused(): void;
   /** Called when an admitted connection has ended, just before the program learns of the end. */

@@ -16,7 +16,7 @@ const dialableAddressesMax = 16;
  * then needs `--advertise`.
  */
 const routeTableBytesMax = 65_536;
-/** `IFA_F_TEMPORARY` of Linux. */
+/** Linux's flag `IFA_F_TEMPORARY`, which marks an IPv6 privacy address. */
 const temporaryFlag = 0x01;
 /** The interfaces that Docker, Podman, libvirt, LXC and Kubernetes make for their guests. */
 const guestInterface = /^(?:docker|br-[0-9a-f]{12}|podman|virbr|lx[cd]br|incusbr|cni|flannel|veth)/;
@@ -80,7 +80,7 @@ function temporaryAddresses(): readonly string[] {
 function uplinksFirst() {
   const uplinks = defaultRouteInterfaces();
   const rank = (name: string) => {
-    // `eth0:1` is a further address of `eth0`.
+    // Strip the suffix of an alias, because `eth0:1` is only a further address of `eth0`.
     const index = uplinks.indexOf(name.replace(/:.*/, ''));
     return index === -1 ? uplinks.length + Number(guestInterface.test(name)) : index;
   };

@@ -204,7 +204,7 @@ export class GroveLink implements Link {
   }
 
   // t[impl link.one-stream]
-  /** The peer has opened another stream. */
+  /** Handles a further stream that the peer has opened. Only the stream for files is allowed. */
   extraStream(stream: Stream): void {
     if (this.direction === 'inbound' && stream.kind === 'bidirectional' && !this.#fileStream().hasStream) {
       this.#fileStream().attach(stream, 'peer');

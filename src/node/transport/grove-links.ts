@@ -151,7 +151,8 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
     probe: ({ address, fingerprint }, done) => {
       learnFingerprint(address, groveAlpn, undefined, endpoint.proxy).then(
         (found) => done(found.ok && found.value === fingerprint),
-        // No socket could be opened, so no new connection can be made.
+        // The probe rejects if no socket could be opened. That counts as a failure, because no new connection
+        // could be made either.
         () => done(false),
       );
     },

@@ -7,7 +7,6 @@ import type { TransportLimits } from './limits.ts';
 
 export type HandshakeAdmission = 'accept' | 'retry';
 
-/** One handshake in progress. */
 interface Handshake {
   /** Frees the handshake's place. Idempotent. */
   release(): void;

@@ -26,7 +26,7 @@ const packedBytesMax = runLineBytesMax + 1;
  */
 const ratioMax = 16;
 const windowBits = 13;
-/** Small tables make a coder cheap to set up. */
+/** The deflate options for short lines. Small tables make the compressor cheap to set up. */
 const shortCoder = { windowBits, memLevel: 5, chunkSize: 1_024 };
 /**
  * The deflate options for long lines, with Huffman coding only. A long line is base64 of sealed bytes, in

@@ -95,7 +95,7 @@ export class StreamTable {
     }
   }
 
-  /** From now on nothing the peer sent is delivered. */
+  /** Stops delivering the peer's data on all streams. */
   stopReading(): void {
     this.#reading = false;
   }
@@ -110,7 +110,7 @@ export class StreamTable {
         failures.push(error);
       }
     }
-    // Calls the handlers of all streams before it throws the first error.
+    // The first error is thrown only now, so that the handlers of all streams have been called.
     if (failures.length > 0) throw failures[0];
   }
 

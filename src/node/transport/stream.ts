@@ -38,7 +38,10 @@ export class CarriedStream implements Stream {
   #opened = false;
   #paused = false;
   #readOpen: boolean;
-  /** The peer's fin was read while the reader was paused. */
+  /**
+   * True from reading the end of the peer's data until the handler is told, which waits while the reader is
+   * paused.
+   */
   #endPending = false;
   #writeOpen: boolean;
   #finSent: boolean;

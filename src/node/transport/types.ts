@@ -64,7 +64,7 @@ export interface EndpointDialHandler {
 }
 
 export interface Connection {
-  /** Unique within the process, never reused. */
+  /** An id that is unique within the process, and is never reused. */
   readonly id: string;
   readonly alpn: string;
   readonly carrier: CarrierName;
@@ -165,7 +165,7 @@ export interface MissingCarrier {
    * only.
    */
   readonly kind: 'unavailable' | 'port_taken';
-  /** What the operator can do. */
+  /** The reason, and what the operator can do about it. */
   readonly detail: string;
 }
 

@@ -21,7 +21,7 @@ export interface WireEvents {
   messageArrived(): void;
 }
 
-/** The key that TLS proved. */
+/** The peer's key, as the TLS handshake proved it. */
 export interface ProvenKey {
   readonly fingerprint: string;
   /** The raw public key, as 64 hex digits. */
@@ -77,7 +77,7 @@ export interface Wire {
   readonly carrier: CarrierName;
   /** The peer's address as `ip:port` or `[ip]:port`, if possible one that can be dialled. */
   readonly address: string;
-  /** See `Connection.heldBytes`. */
+  /** The bytes that were received but not yet delivered, as in `Connection.heldBytes`. */
   readonly heldBytes: number;
   /**
    * Explains why a dial has had no answer, if the cause lies on the way to the peer, as with a silent proxy.
@@ -92,7 +92,7 @@ export interface Wire {
   start(events: WireEvents): void;
   /** The trust gate accepted the peer, so its data may be read. */
   admitted(): void;
-  /** Called in each round, after the streams were read. */
+  /** Lets the carrier do its housekeeping. Called in each round, after the streams were read. */
   tidy(): void;
   /** Returns the peer's protocol and key, or null until the handshake is done. */
   peer(): WirePeer | null;

@@ -186,7 +186,7 @@ export class EnrolmentService {
     return this.#options.store.tokens().length > 0;
   }
 
-  /** How much longer some token is valid; 0 when none is. */
+  /** The longest time for which any token is still valid, or 0 if none is valid. */
   validMs(): number {
     const nowMs = this.#options.now();
     const valid = this.#ends.tokens().filter((token) => stateOfToken(this.#useOf(token), nowMs) === 'valid');

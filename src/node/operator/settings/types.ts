@@ -28,7 +28,7 @@ export interface SecretReaders {
 export interface ShownValue extends ValueSource, SecretReaders {
   readonly name: string;
   readonly kind: Param['kind'];
-  /** Empty for a secret. */
+  /** The value's text; empty for a secret. */
   readonly value: string;
   /** For a signed app: the SHA-256 of its definition, and the fingerprint of the SSH key in its signature. */
   readonly digest?: string;

@@ -24,7 +24,8 @@ export function recoveryStateOf(store: NodeStore, hasToken = false): RecoverySta
   const healing = store.note(healingNote);
   const membership = store.inForce();
   const role = store.recording.leads() ? ('leader' as const) : ('member' as const);
-  // A leader never joins again, so a publish need not read its address book.
+  // Leave out a leader's peers. It never has to join again, and a publish then need not read the address
+  // book.
   const route =
     membership === null
       ? rejoinRoute

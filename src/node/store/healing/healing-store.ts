@@ -150,7 +150,7 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     const known = { unwritable: unwritable?.message ?? null, damage: this.#damage, healed };
     if (unwritable !== null && isDenied(unwritable)) return { ...known, disk: null, access: 'denied' };
     if (unwritable !== null && isReadError(unwritable)) return { ...known, disk: null, access: 'unreadable' };
-    // SQLite cannot tell a disk without inodes from a read-only one.
+    // Count a lack of inodes as a full disk. SQLite cannot tell it from a read-only disk.
     const isFull =
       this.#lacksInodes || (unwritable === null ? this.#isDiskFull : unwritable.code === 'disk_full');
     const disk = isFull ? 'full' : unwritable && 'read-only';
@@ -297,7 +297,7 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     return (
       this.#keeper.changesPlace(version) ||
       removedFingerprints.length + groupExposures.length > 0 ||
-      // Covers hand-overs too: they begin with a change of the standbys.
+      // A change of the standbys also covers hand-overs, which begin with one.
       !isDeepStrictEqual(payload?.standby, this.store.inForce()?.payload.standby)
     );
   }

@@ -48,7 +48,7 @@ export interface Opening
   readonly damage: string | null;
   /** Reads have failed for so long that they count as damage. */
   readonly healsUnreadable: boolean;
-  /** Now, RFC 3339 UTC. */
+  /** The current time, in RFC 3339 UTC. */
   readonly at: string;
 }
 
@@ -113,7 +113,7 @@ export function openOrHeal(opening: Opening): Opened {
       const unwritable = accessError(directory) ?? error;
       return { ...openCopy(member, unwritable), lock, unwritable };
     }
-    // A running node keeps its lock for its next try.
+    // Release only a lock that this call has taken. A running node keeps its own for its next try.
     if (lock !== opening.lock) lock?.release();
     throw error;
   }

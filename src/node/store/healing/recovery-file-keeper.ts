@@ -104,7 +104,7 @@ export class RecoveryFileKeeper {
   }
 
   // g[impl healing.before-files]
-  /** See `StoreCare.saveRecoveryFile`. */
+  /** Brings the recovery file up to date before an app runs. See `StoreCare.saveRecoveryFile`. */
   saveRecoveryFile(): Promise<void> | null {
     if (this.#parts.store() === null) return null;
     this.#asked ??= new Promise((resolve) => this.#parts.clock.setTimeout(resolve, 0)).then(() =>

@@ -25,7 +25,7 @@ export interface Incident {
  * database keeps its low serial number until the next recovery file is written.
  */
 export function restoreLeader(store: NodeStore, recoveryState: LeaderState, at: string): void {
-  // With this floor the leader signs no number a second time.
+  // Set the floor at the recorded version, so that the leader never signs a number a second time.
   awaitVersion(store, recoveryState.way, recoveryState.way.confirmed.seq);
   restoreKeys(store, recoveryState);
   store.extension?.restore(store, recoveryState, {

@@ -101,7 +101,7 @@ export class LongDatagrams {
     this.#hasTimerFired = true;
   }
 
-  /** A datagram of the peer was read. */
+  /** Called for each datagram from the peer. Counts new losses, and judges the period once it is over. */
   heard(): void {
     const period = this.#period;
     if (period === null) return;

@@ -34,7 +34,7 @@ export class QuicCarrier implements Carrier, UdpReceiver {
   readonly #gate: Gate;
   readonly #tokens: RetryTokens;
   readonly #sockets = new Map<string, UdpSocket>();
-  /** Connections by the ids packets are addressed to. */
+  /** The connections, by each connection id that their packets may be addressed to. */
   readonly #routes = new Map<string, QuicWire>();
   readonly #clientConfigs = new Map<string, NativeConfig>();
   #serverConfig: NativeConfig | null = null;

@@ -145,7 +145,7 @@ export class QuicWire implements Wire, StreamWire {
   }
 
   admitted(): void {
-    // Quiche buffers received stream data until it is read.
+    // There is nothing to start, because quiche buffers received stream data until it is read.
   }
 
   peer(): WirePeer | null {

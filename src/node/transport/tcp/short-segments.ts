@@ -38,7 +38,7 @@ export function socketWithShortSegments(family: 4 | 6): Socket | null {
 
 function load(): OpenSocket | null {
   if (process.platform !== 'linux') return null;
-  // The library may have no build for this platform.
+  // Do without short segments if koffi has no build for this platform.
   return orElse(() => bind(createRequire(import.meta.url)('koffi') as typeof import('koffi')), null);
 }
 

@@ -40,7 +40,6 @@ interface StreamState {
 interface TcpStreamsOptions {
   readonly direction: 'inbound' | 'outbound';
   readonly limits: TransportLimits;
-  /** Queues a frame. */
   write(frame: Uint8Array): void;
   /** How many more bytes the socket can take now. */
   room(): number;
