@@ -14,7 +14,7 @@ export type MembershipSummary = {
   readonly grove_id: string;
   readonly seq: number;
   readonly leader_fp: string;
-  /** The node was in this grove before, and learnt where its members are. */
+  /** The node was in this grove before, and has learned where its members are now. */
   readonly already_member?: boolean;
 };
 
@@ -23,7 +23,7 @@ export type MemberCount = { readonly members_count: number };
 /** The version from which a recovered or newly founded grove goes on. */
 export type StartingPoint = {
   readonly from_seq: number | null;
-  /** Members of that version that a later one had removed. */
+  /** The members of the starting version that a later version had removed. */
   readonly members_back: readonly KnownKey[];
   /** Parts of the payload that this program does not know. */
   readonly dropped_parts: readonly string[];

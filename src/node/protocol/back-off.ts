@@ -1,9 +1,9 @@
-/** The delay of every retry that waits longer each time. */
+/** The exponential back-off that all retries use. */
 
-/** Far beyond any largest delay, and far below where numbers lose precision. */
+/** This many doublings exceed any longest delay, and are too few for a number to lose precision. */
 const doublingsMax = 30;
 
-/** `firstMs`, doubled so many times, and at most `largestMs`. */
+/** Doubles `firstMs` the given number of times, up to `largestMs`. */
 export function backOffMs(firstMs: number, doublings: number, largestMs: number): number {
   return Math.min(largestMs, firstMs * 2 ** Math.min(doublings, doublingsMax));
 }

@@ -11,10 +11,13 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { concatBytes, hexToBytes } from '@noble/hashes/utils.js';
 import { decodeBase64url, encodeBase64url } from '../encoding/base64.ts';
 
-/** The shared secret of the own private key and an X25519 public key; null for a key of small order. */
+/**
+ * Computes the secret that our own private key shares with an X25519 public key. Returns null for a key of
+ * small order.
+ */
 export type Agree = (publicKey: Uint8Array) => Uint8Array | null;
 
-/** The library's part of sealing one message. */
+/** The operations that a crypto library supplies for sealing one message. */
 export interface Sealing {
   /** Makes a key pair for this message. Null for a public key of small order. */
   agreeOnce(publicKey: Uint8Array): OneTimeAgreement | null;
@@ -24,7 +27,7 @@ export interface Sealing {
 interface OneTimeAgreement {
   /** The public half of the key pair. */
   readonly sent: Uint8Array;
-  /** What the private half shares with the public key. */
+  /** The secret that the one-time private key shares with the recipient's public key. */
   readonly shared: Uint8Array;
 }
 
@@ -33,13 +36,13 @@ const nonceBytes = 12;
 const none = new Uint8Array(0);
 const encoder = new TextEncoder();
 const version = encoder.encode('HPKE-v1');
-/** The numbers of the KEM, the KDF and the AEAD. */
+/** HPKE's suite ids, which hold the numbers of the KEM, the KDF and the AEAD. */
 const kemSuite = concatBytes(encoder.encode('KEM'), Uint8Array.of(0, 0x20));
 const suite = concatBytes(encoder.encode('HPKE'), Uint8Array.of(0, 0x20, 0, 1, 0, 3));
 
 interface HpkeContext {
   readonly info: Uint8Array;
-  /** Authenticated with the message. */
+  /** Associated data, which is authenticated with the message but not encrypted. */
   readonly aad?: Uint8Array;
 }
 
@@ -60,7 +63,9 @@ export function agreeWith(privateKey: Uint8Array): Agree {
 
 const hmacSha256 = (key: Uint8Array, message: Uint8Array) => hmac(sha256, key, message);
 
-/** `ephemeral`: 32 fresh random bytes for each message. */
+/**
+ * Implements `Sealing` in plain JavaScript. `ephemeral` must return 32 fresh random bytes for each message.
+ */
 export function pureSealing(ephemeral: () => Uint8Array): Sealing {
   return {
     agreeOnce: (publicKey) => {
@@ -73,8 +78,9 @@ export function pureSealing(ephemeral: () => Uint8Array): Sealing {
 }
 
 /**
- * The ephemeral public key and the ciphertext. `sealing`: a library, or 32 fresh random bytes for the one
- * here. Null for a key of small order.
+ * Encrypts a message, and returns the ephemeral public key followed by the ciphertext, or null if the
+ * recipient's key is of small order. `sealing` is a crypto library, or 32 fresh random bytes for the
+ * implementation in this file.
  */
 export function hpkeSeal(
   recipient: Uint8Array,
@@ -91,8 +97,8 @@ export function hpkeSeal(
 }
 
 /**
- * Null when the message was altered or is for another key. `recipient`: the public key that belongs to
- * `agree`.
+ * Decrypts a message, or returns null if it was altered or is for another key. `recipient` is the public key
+ * that belongs to `agree`.
  */
 export function hpkeOpen(
   recipient: Uint8Array,
@@ -113,7 +119,10 @@ export function hpkeOpen(
   }
 }
 
-/** A message for the node with this Ed25519 key, in base64url. Null for a key of small order. */
+/**
+ * Encrypts a message for the node with this Ed25519 key, and returns it in base64url. Returns null for a key
+ * of small order.
+ */
 export function sealFor(
   publicKey: string,
   message: Uint8Array,

@@ -17,8 +17,8 @@ const spkiPrefix = decodeHex('302a300506032b6570032100');
 const spkiBytes = 44;
 
 /**
- * 2^255 - 19, the field's prime, and the order of the base point: little-endian, as keys and signatures write
- * numbers.
+ * The field's prime, 2^255 - 19, and the order of the base point. Both are little-endian, like the numbers in
+ * keys and signatures.
  */
 const fieldPrime = 'edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f';
 const groupOrder = 'edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010';
@@ -41,7 +41,7 @@ const smallOrderPoints: ReadonlySet<string> = new Set([
 ]);
 
 // g[impl payload.key-checks]
-/** Why a raw public key (hex) is refused wherever one enters; null when it may be used. */
+/** Says why a raw public key in hex must be refused, or returns null if the key may be used. */
 export function publicKeyRefusal(publicKey: string): KeyRefusal | null {
   if (!isHex(publicKey, 32)) return 'malformed';
   if (smallOrderPoints.has(publicKey)) return 'small_order';
@@ -54,8 +54,9 @@ export function isPublicKey(value: unknown): value is string {
 }
 
 /**
- * Why a signature (hex) is refused without looking at the message: not 64 bytes, an S that is not reduced,
- * or an R that only a forger of ambiguous signatures would choose. Null when the equation decides.
+ * Says why a signature in hex is refused whatever the message is: it does not have 64 bytes, its S is not
+ * reduced, or its R is of small order, which only a forger of ambiguous signatures would choose. Returns null
+ * if the verification equation has to decide.
  */
 export function signatureRefusal(signature: string): SignatureRefusal | null {
   if (!isHex(signature, 64)) return 'malformed';

@@ -38,7 +38,7 @@ export function nextFloat(state: RandomState): Drawn<number> {
   return [value / 2 ** 32, next];
 }
 
-/** Uniform over 0 … bound-1, for a whole bound from 1 to 2^32. */
+/** Draws a whole number from 0 to `bound` - 1, uniformly. `bound` is a whole number from 1 to 2^32. */
 export function nextBelow(bound: number, state: RandomState): Drawn<number> {
   assert(
     Number.isInteger(bound) && bound >= 1 && bound <= 2 ** 32,
@@ -65,7 +65,10 @@ export function shuffle<Item>(items: readonly Item[], state: RandomState): Drawn
   return [shuffled, current];
 }
 
-/** `base` plus or minus up to `fraction` of it: jitter(30_000, 0.2, state) lies in 24 000 … 36 000, whole. */
+/**
+ * Draws a whole number that differs from `base` by up to `fraction` of it. For example,
+ * `jitter(30_000, 0.2, state)` lies between 24,000 and 36,000.
+ */
 export function jitter(base: number, fraction: number, state: RandomState): Drawn<number> {
   const [value, next] = nextFloat(state);
   return [Math.round(base * (1 - fraction + 2 * fraction * value)), next];

@@ -7,7 +7,10 @@ import { canonicalBytes } from '../encoding/canonical.ts';
 import type { JsonObject, SignedPayload } from '../types.ts';
 import { sha256Hex } from './hash.ts';
 
-/** Everything a key signs, by purpose. The zero byte ends the name, so none is the beginning of another. */
+/**
+ * The domains for which a key signs, one for each purpose. Each ends with a zero byte, so that no domain is a
+ * prefix of another.
+ */
 export const signatureDomains = {
   payload: 'bes.grove/sig/v1\0',
   report: 'bes.grove/report/v1\0',
@@ -22,20 +25,20 @@ export const signatureDomains = {
 } as const;
 export type SignatureDomain = (typeof signatureDomains)[keyof typeof signatureDomains];
 
-/** What signing needs of the signer port. */
+/** The part of the signer port that signing a payload needs. */
 export interface PayloadSigner {
   readonly publicKey: string;
   sign(message: Uint8Array): string;
   sha256(message: Uint8Array): string;
 }
 
-/** What verifying needs of it. */
+/** The part of the signer port that verifying a payload needs. */
 export interface PayloadVerifier {
   verify(signature: string, message: Uint8Array, publicKey: string): boolean;
   sha256(message: Uint8Array): string;
 }
 
-/** A payload's bytes and its name. */
+/** A payload's bytes and its hash. */
 export interface PayloadDigest {
   /** Canonical JSON: what is stored and measured. */
   readonly canonical: Uint8Array;
@@ -47,7 +50,7 @@ export interface PayloadDigest {
 
 const prefixes = new Map<SignatureDomain, Uint8Array>();
 
-/** The signed bytes of which these canonical bytes are the end. */
+/** Maps canonical bytes to the larger buffer that holds them with their domain in front. */
 const withDomain = new WeakMap<Uint8Array, Uint8Array>();
 
 /** Joins the canonical bytes of a payload behind their domain, so that hashing them needs no copy. */
@@ -66,8 +69,8 @@ export function signedBytes(domain: SignatureDomain, canonical: Uint8Array): Uin
 }
 
 /**
- * The store asks for the hash of the payload that was just verified or signed. Canonical bytes are never
- * changed.
+ * Caches the last digest, because the store asks for the hash of the payload that was just verified or
+ * signed. This is safe because canonical bytes are never changed.
  */
 let latest: PayloadDigest | null = null;
 
@@ -81,7 +84,10 @@ export function payloadHash(
   return sha256(signedBytes(signatureDomains.payload, canonical));
 }
 
-/** Serialises and hashes once, for everything that follows. Unknown fields are part of it. */
+/**
+ * Serialises and hashes a payload once, so that later steps can reuse the result. Unknown fields are
+ * included.
+ */
 export function digestPayload(
   payload: JsonObject,
   sha256: (bytes: Uint8Array) => string = sha256Hex,
@@ -111,9 +117,7 @@ export function signPayload(
   return { signed: { payload, signature, leader_key: signer.publicKey }, digest };
 }
 
-/**
- * Whether the signature is the key's over the digested payload. Who the key belongs to is judged elsewhere.
- */
+/** Whether `publicKey` has signed the digested payload. The caller has to check who owns the key. */
 export function verifyDigest(
   digest: PayloadDigest,
   signature: string,

@@ -48,7 +48,7 @@ export function formatHostPort(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** The canonical text of an address, or null when it is none. */
+/** Returns the canonical text of an address, or null if the text is not an address. */
 export function normaliseAddress(text: string): string | null {
   const address = parseAddress(text);
   return address === null ? null : formatAddress(address);
@@ -59,8 +59,8 @@ function fromIpv4(octets: readonly number[] | null, port: number, text?: string)
 }
 
 /**
- * The URL standard writes the text of RFC 5952: lowercase, no leading zeros, the first longest run of two or
- * more zero groups as `::`.
+ * Lets `URL` normalise the address, because it writes the form of RFC 5952: lowercase, no leading zeros, and
+ * `::` for the first longest run of two or more zero groups.
  */
 function fromIpv6(text: string, port: number): Address | null {
   let ip: string;
@@ -76,7 +76,7 @@ function fromIpv6(text: string, port: number): Address | null {
   return fromIpv4(octets, port);
 }
 
-/** `ip` is canonical. */
+/** `ip` must be in its canonical form, because the patterns match no other. */
 function ipv6Kind(ip: string): AddressKind {
   if (ip === '::') return 'unspecified';
   if (ip === '::1') return 'loopback';
@@ -94,7 +94,9 @@ function ipv4Kind(octets: readonly number[]): AddressKind {
   return first >= 224 && first <= 239 ? 'multicast' : 'unicast';
 }
 
-/** Four decimal numbers without leading zeros, which some read as octal. */
+/**
+ * Reads four decimal numbers. Leading zeros are refused, because some programs read such numbers as octal.
+ */
 function parseIpv4(text: string): number[] | null {
   const parts = /^(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$/.exec(text);
   if (parts === null) return null;

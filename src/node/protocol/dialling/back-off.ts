@@ -1,6 +1,6 @@
 /**
- * How long to leave a peer alone after failures, and how long a round lasts. Random, so that nodes do not
- * march in step.
+ * The back-off after failed dials, and the time between two rounds of dialling. Both have jitter, so that
+ * nodes do not dial at the same moments.
  */
 import { backOffMs } from '../back-off.ts';
 import { type Drawn, jitter, nextFloat, type RandomState } from '../crypto/random.ts';
@@ -8,9 +8,9 @@ import { type Drawn, jitter, nextFloat, type RandomState } from '../crypto/rando
 export interface DialTimings {
   /** Mean time between two rounds. */
   readonly roundMs: number;
-  /** Longest rest after the first failure. */
+  /** The longest back-off after the first failure. */
   readonly restBaseMs: number;
-  /** Longest rest after any number of failures. */
+  /** The longest back-off after any number of failures. */
   readonly restMaxMs: number;
 }
 
@@ -19,8 +19,8 @@ const roundJitter = 0.2;
 
 // g[impl dial.back-off]
 /**
- * After `failures` in a row (1 or more): between half of and all of the base doubled each time, up to the
- * maximum.
+ * Draws the back-off after `failures` failed dials in a row (1 or more). Its upper limit doubles with each
+ * failure, up to `restMaxMs`, and the result lies between half of that limit and all of it.
  */
 export function restDelay(failures: number, timings: DialTimings, random: RandomState): Drawn<number> {
   const longest = backOffMs(timings.restBaseMs, Math.max(failures, 1) - 1, timings.restMaxMs);

@@ -27,16 +27,16 @@ type AddressReach = 'dialled' | 'marked' | 'source';
 
 export interface KnownAddress {
   /**
-   * Canonical text, `ip:port` or `[ip]:port`; one that is configured or that the peer advertises may be
-   * `name:port`.
+   * The address in canonical form, `ip:port` or `[ip]:port`. An address that is configured, or that the peer
+   * advertises, may also be `name:port`.
    */
   readonly address: string;
   readonly source: AddressSource;
-  /** True once a handshake there showed the right fingerprint. */
+  /** True once a handshake at this address has shown the member's fingerprint. */
   readonly proven: boolean;
   /** The peer that sent a hint; null when unknown, and for every other source. */
   readonly from: string | null;
-  /** Absent: nothing is known. */
+  /** Absent if nothing is known about whether the address can be dialled. */
   readonly reach?: AddressReach;
 }
 
@@ -53,7 +53,7 @@ export interface BookRow {
   /** When a link to the peer last existed, RFC 3339 UTC. */
   readonly lastSeenAt: string | null;
   readonly phase: DialPhase;
-  /** Dials in a row that gave no link. */
+  /** How many dials in a row have failed to give a link. */
   readonly failures: number;
   /** Number of consecutive links that closed before they lasted one round, the current link included. */
   readonly unsteady: number;
@@ -61,19 +61,22 @@ export interface BookRow {
   readonly lastError: string | null;
   /** The dial under way is to replace another link. */
   readonly trading: boolean;
-  /** Who dialled the newest link that is up; null without one. */
+  /** The direction of the newest open link to this member, or null if there is no link. */
   readonly direction: 'inbound' | 'outbound' | null;
-  /** The links that a linked peer says it has; null until the peer reports a count. */
+  /** How many links a linked peer says it has, or null until it has said so. */
   readonly links: number | null;
   /** The member is on a metered line. */
   readonly metered: boolean;
-  /** A hint brought a new address or a mark since the last dial. */
+  /**
+   * Since the last dial, a hint has brought a new address, or has marked an address as one that can be
+   * dialled.
+   */
   readonly isFresh: boolean;
   /** This node has probed the peer since the link came up. */
   readonly isProbed: boolean;
 }
 
-/** By fingerprint. Members without a known address have no row. */
+/** The address book, keyed by fingerprint. Members without a known address have no row. */
 export type Book = Readonly<Record<string, BookRow>>;
 
 /** A row of the address book as the store keeps it. */
@@ -133,7 +136,10 @@ export function changeRow(book: Book, fingerprint: string, changes: Partial<Book
 }
 
 // g[impl hint.proven]
-/** A handshake at `address` showed the right fingerprint: it goes to the front of the proven ones. */
+/**
+ * Records that a handshake at `address` has shown the right fingerprint, and moves the address to the front
+ * of the proven ones.
+ */
 export function proveAddress(
   known: readonly KnownAddress[],
   address: string,
@@ -156,8 +162,9 @@ export function proveAddress(
 
 // g[impl dial.reach]
 /**
- * A dial to the source of a recent link passes that link's NAT mapping, and so proves nothing about other
- * dials. A probe comes from a new port, which no mapping lets in.
+ * Returns an address's `reach` after a handshake there. A dial to the source address of a recent link passes
+ * through that link's NAT mapping, so it does not prove that other dials would work. A probe does prove it,
+ * because it comes from a new port, which no mapping lets in.
  */
 function reachAfter(
   earlier: KnownAddress | undefined,
@@ -170,8 +177,8 @@ function reachAfter(
 
 // g[impl hint.marks]
 /**
- * Updates the `reach` of known addresses from a hint. An address that the member names itself is no NAT
- * mapping, and a proven one that it leaves out may be one. Returns `known` itself when nothing changes.
+ * Updates the `reach` of known addresses from a hint. An address that the member names itself is not a NAT
+ * mapping, while a proven address that it leaves out may be one. Returns `known` itself if nothing changes.
  */
 export function markAddresses(
   known: readonly KnownAddress[],
@@ -198,13 +205,16 @@ export function hasReach(row: Pick<SavedRow, 'addresses'> | undefined, reach: Ad
   return row?.addresses.some((known) => known.reach === reach) === true;
 }
 
-/** A dial has reached the member: one of this node, or of another as a hint says. */
+/** Whether a dial has reached the member, either from this node or, according to a hint, from another. */
 export function hasAnswered(row: Pick<SavedRow, 'addresses'> | undefined): boolean {
   return hasReach(row, 'dialled') || hasReach(row, 'marked');
 }
 
 // g[impl hint.marks]
-/** A mark is passed on only for an address that this node has proven. */
+/**
+ * Whether this node tells its peers that the member can be dialled. It does so only for an address that it
+ * has proven itself.
+ */
 export function isMarkShared(row: Pick<BookRow, 'addresses'> | undefined): boolean {
   return (
     row?.addresses.some(({ proven, reach }) => proven && (reach === 'dialled' || reach === 'marked')) === true
@@ -223,8 +233,8 @@ export function mayAnswer(row: Pick<SavedRow, 'addresses'> | undefined): boolean
 
 // g[impl hint.sources]
 /**
- * Takes hints in: the peer's own word about itself replaces what others said; anybody else may hold two of
- * its four places. Known addresses stay what they are.
+ * Adds hinted addresses of a member, and leaves known addresses as they are. The member's own hints can push
+ * out all others, while any other sender may fill only two of the four places for hints.
  */
 export function addHints(
   known: readonly KnownAddress[],
@@ -232,7 +242,7 @@ export function addHints(
 ): readonly KnownAddress[] {
   const { from, isThePeer } = hints;
   let result = known;
-  // The last one added stands first: backwards keeps the sender's order.
+  // Each address is added at the front, so going backwards keeps the sender's order.
   for (const address of hints.addresses.toReversed()) {
     if (result.some((candidate) => candidate.address === address)) continue;
     const fromThem = result.filter((candidate) => candidate.source === 'hint' && candidate.from === from);
@@ -243,7 +253,10 @@ export function addHints(
   return result;
 }
 
-/** Where hints are too many, no IP address may push out the name by which a hub is found after a move. */
+/**
+ * Moves host names to the front when there are too many hints. An IP address must not push out the name by
+ * which a hub is found after it has moved.
+ */
 function namesFirst(known: readonly KnownAddress[]): readonly KnownAddress[] {
   const hints = known.filter(({ source }) => source === 'hint');
   return hints.length <= hintsPerPeerMax
@@ -252,7 +265,7 @@ function namesFirst(known: readonly KnownAddress[]): readonly KnownAddress[] {
 }
 
 // g[impl dial.wrong-address]
-/** Forgets the hints among the addresses at which another key answered. */
+/** Forgets the `wrong` addresses, at which another key answered, unless they are lasting ones. */
 export function forgetAddresses(
   known: readonly KnownAddress[],
   wrong: readonly string[],
@@ -261,8 +274,8 @@ export function forgetAddresses(
 }
 
 /**
- * The address has worked, for this node or for a peer, or an operator gave it, as every name. No answer from
- * it makes a node forget it.
+ * Whether the node keeps an address whatever happens when it dials there. It does if the address has worked
+ * for this node or for a peer, or if an operator gave it, which is true of every host name.
  */
 export function isLasting(known: KnownAddress): boolean {
   return known.source !== 'hint' || known.reach === 'marked' || isNamed(known);
@@ -274,8 +287,8 @@ export function isNamed({ address }: Pick<KnownAddress, 'address'>): boolean {
 
 // g[impl dial.merge]
 /**
- * Takes in addresses from an operator or an invite, the newest word first: who says where a member is now may
- * do so because the earlier addresses are dead. A proven one stays what it is: on disk that is worth more.
+ * Adds addresses from an operator or an invite in front of the known ones, because the earlier addresses may
+ * be dead. An address that is already proven keeps its entry, which is worth more when it is stored.
  */
 export function addConfigured(
   known: readonly KnownAddress[],
@@ -298,7 +311,8 @@ export function addConfigured(
 
 // g[impl dial.bounds] g[impl hint.separate]
 /**
- * Puts addresses in dialling order, each once, every kind within its own bound: none pushes another kind out.
+ * Puts addresses in dialling order, and drops duplicates. Configured, verified and hinted addresses each have
+ * their own limit, so that one kind never pushes another out.
  */
 function arrange(known: readonly KnownAddress[]): readonly KnownAddress[] {
   if (known.length <= 1) return known;

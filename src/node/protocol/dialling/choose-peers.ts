@@ -17,7 +17,10 @@ interface PeersView {
   readonly own: {
     readonly fingerprint: string;
     readonly addresses: readonly string[];
-    /** What the node says of its links, its line and its reach. */
+    /**
+     * What the node says about itself: how many links it has, whether its line is metered, and whether it can
+     * be dialled.
+     */
     readonly says?: Pick<PeerEntry, 'links' | 'metered' | 'dialled'>;
   };
   readonly listensOnLoopback: boolean;
@@ -28,9 +31,9 @@ interface PeersView {
 
 // g[impl hint.tell]
 /**
- * At most 64 entries of 4 addresses: ourselves, the peers we are linked to, then others at random, so that
- * different nodes tell of different members. Marked members come first and those behind NAT last, because a
- * hub has more peers than a list has room.
+ * Chooses at most 64 entries of 4 addresses each: this node, its linked peers, and then others at random, so
+ * that different nodes name different members. Members that are known to answer dials come first and those
+ * behind NAT last, because a hub has more peers than fit in the list.
  */
 export function choosePeers(view: PeersView): Drawn<readonly PeerEntry[]> {
   const { book, linked, own } = view;
@@ -95,8 +98,8 @@ function entryOf(
 
 // g[impl hint.no-mappings]
 /**
- * Without the mappings of NATs: two members that dial each other's mapping get a link, and take each other
- * for hubs.
+ * Returns the proven addresses without the NAT mappings. Two members that dialled each other's mapping would
+ * get a link, and mistake each other for hubs.
  */
 function provenAddresses(row: BookRow | undefined): readonly string[] {
   return (
@@ -122,7 +125,8 @@ function tellable(addresses: readonly string[], listensOnLoopback: boolean): rea
     const address = parseAddress(text);
     return address !== null && isAdvertisable(address, listensOnLoopback);
   });
-  // Bridges of containers must not crowd out the only address that a site with the other IP version can dial.
+  // Keep a place for the other IP version. The addresses of container bridges must not crowd out the only
+  // address that a site with that version can dial.
   const other = all.findIndex((text) => text.startsWith('[') !== all[0]?.startsWith('['));
   const last = Math.max(other, addressesPerPeerMax - 1);
   return all.filter((_, index) => index < addressesPerPeerMax - 1 || index === last);

@@ -2,15 +2,18 @@
 import { assert } from '../assert.ts';
 import { addressesPerPeerMax, peersEntriesMax } from '../limits.ts';
 
-/** Members dialled at once. */
+/** How many members a node dials at once. */
 export const dialsMax = 4;
 /** In a grove of up to this many members, every member links to every other one (a full mesh). */
 export const meshMembersMax = 8;
-/** In larger groves a node dials until it has this many links … */
+/** In a grove that is too large for a full mesh, a node dials until it has this many links. */
 export const linksMin = 6;
 /** Largest number of links in a larger grove. */
 export const linksMax = 8;
-/** The leader has more, because every payload starts there: each of its links saves many members a step. */
+/**
+ * The leader keeps more links than a member, because every payload starts there. Each of its links saves many
+ * members a hop.
+ */
 export const leaderLinksMin = 24;
 export const leaderLinksMax = 26;
 /** A dialling round closes this fraction of the surplus links, one eighth, and at least one link. */
@@ -23,14 +26,14 @@ export const sourcesPerPeerMax = 2;
 export const hintsPerPeerMax = addressesPerPeerMax;
 /** Hints for one peer that may come from one other member, so that no single liar fills the list. */
 export const hintsPerPeerFromOneMax = 2;
-/** Addresses looked at from one sender between two rounds: one full message. */
+/** How many hinted addresses a node examines from one sender between two rounds. This is one full message. */
 export const hintsPerSenderMax = peersEntriesMax * addressesPerPeerMax;
-/** Addresses of one dial. */
+/** The most addresses that one dial tries. */
 export const targetsMax = configuredPerPeerMax + verifiedPerPeerMax + hintsPerPeerMax;
 
-/** Dials to addresses nobody proved: this many more are allowed each round … */
+/** Each round allows this many more dials to unproven addresses. */
 export const unverifiedDialsPerRound = dialsMax * hintsPerPeerMax;
-/** Unused dials to unproven addresses add up to at most this many. */
+/** The unused allowance for dials to unproven addresses adds up to at most this many. */
 export const unverifiedDialsMax = 2 * unverifiedDialsPerRound;
 
 /** Longest error text in the address book. */
@@ -40,28 +43,33 @@ export const lastErrorCharactersMax = 256;
  * handshake.
  */
 export const roundsBetweenTrades = 120;
-/** The same while the node may be cut off from the leader: about every five minutes. */
+/**
+ * The rounds between two trades of a link while the node may be cut off from the leader: about five minutes.
+ */
 export const roundsBetweenSearches = 10;
 /** After this many rounds without a report of the leader, about 15 minutes, the node counts as cut off. */
 export const roundsUntilCutOff = 30;
 
 /**
- * The allowance for dials that fail, counted in addresses. An address that does not answer costs up to 15 KB,
- * so one more every 240 rounds is 0.18 MB a day, which leaves room for what is saved up and overdrawn.
+ * A node may dial one more address in vain every so many rounds. An address that does not answer costs up to
+ * 15 KB, so this comes to 0.18 MB a day, which leaves room for an allowance that was saved up or overdrawn.
  */
 export const roundsPerFailedDial = 240;
 export const failedDialsSavedMax = 5;
-/** A new address is dialled until the allowance is overdrawn by this much. */
+/** A new address is still dialled until the allowance for failed dials is overdrawn by this much. */
 export const failedDialsAdvanceMax = 3;
-/** Larger debts are forgiven: they come from dials that needed no allowance. */
+/**
+ * The allowance for failed dials is never overdrawn by more than this. Larger debts come from dials that
+ * needed no allowance, and are forgiven.
+ */
 export const failedDialsDebtMax = 16;
 /**
  * A node without a link retries this many of the members that answered last, and keeps a dial free for each.
  */
 export const lastReachedMax = 2;
 /**
- * A member that lost its hub waits at random up to this long for each member of the grove, so that a hub gets
- * 200 handshakes a second.
+ * A member that lost its hub waits for a random time before it dials again. The longest wait is this many
+ * milliseconds times the number of members, so that the hub gets 200 handshakes a second.
  */
 export const spreadMsPerMember = 5;
 

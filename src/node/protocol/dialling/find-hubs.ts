@@ -1,7 +1,7 @@
 /**
  * How a hub finds the other hubs. A public machine that joined by dialling has never been dialled, so nobody
- * has marked it, and members behind NAT spend their few failed dials on each other. The hub probes such a
- * peer and marks it for them.
+ * knows that it can be, and members behind NAT spend their small allowance for failed dials on each other. A
+ * hub therefore probes such a peer, and marks its address as reachable in the hints that it sends.
  */
 import { isPrivateAddress } from '../joining/behind-nat.ts';
 import { parseAddress } from './address.ts';
@@ -20,8 +20,8 @@ export function isBehindNat(row: Pick<SavedRow, 'addresses'> | undefined): boole
 }
 
 /**
- * A linked peer is behind NAT. A peer that has just linked has not named its addresses yet, and does not
- * count.
+ * Whether this node is a hub, which means that one of its linked peers is behind NAT. A peer that has just
+ * linked has not named its addresses yet, and does not count.
  */
 export function isHub({ book, linked }: HubView<Pick<SavedRow, 'addresses'>>): boolean {
   return Object.keys(linked).some((fingerprint) => {
@@ -32,8 +32,8 @@ export function isHub({ book, linked }: HubView<Pick<SavedRow, 'addresses'>>): b
 
 // g[impl dial.find-hubs]
 /**
- * Which of these linked peers a hub probes next, and where: the one that linked last, and those that name
- * their address first.
+ * Chooses which of these linked peers a hub probes next, and at which address. Peers that name their own
+ * address come first, and among them the one that linked last.
  */
 export function nextProbe(view: HubView, among: readonly string[]): PeerTarget | null {
   const unprobed = among.flatMap((fingerprint) => {
@@ -54,8 +54,8 @@ export function nextProbe(view: HubView, among: readonly string[]): PeerTarget |
 }
 
 /**
- * An address that the member names itself: the one that its link comes from, or else a public one, as of a
- * forwarded port.
+ * Returns an address that the member names itself. That is the address that its link comes from, or else a
+ * public one, such as that of a forwarded port.
  */
 function ownAddressOf({ addresses }: BookRow, fingerprint: string): string | undefined {
   const direct = addresses.find(({ proven, reach }) => proven && reach !== 'source');
@@ -68,8 +68,8 @@ function ownAddressOf({ addresses }: BookRow, fingerprint: string): string | und
 }
 
 /**
- * The source of the member's link, if that has the port on which the member listens: the port may be
- * forwarded, as in a cloud.
+ * Returns the source address of the member's link if it has the port on which the member listens. That port
+ * may be forwarded, as is usual in a cloud.
  */
 function forwardedSourceOf({ addresses }: BookRow): string | undefined {
   const portOf = (address: string) => parseAddress(address)?.port;

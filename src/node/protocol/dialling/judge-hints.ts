@@ -12,11 +12,11 @@ import { normalisePeerAddress } from './named-address.ts';
 
 export interface HintContext {
   readonly own: string;
-  /** The sender. */
+  /** The fingerprint of the peer that sent the hints. */
   readonly from: string;
-  /** Ascending. */
+  /** The members' fingerprints, in ascending order. */
   readonly members: readonly string[];
-  /** Canonical text. */
+  /** This node's addresses, in canonical form. */
   readonly ownAddresses: readonly string[];
   readonly listensOnLoopback: boolean;
   /** The address book. Addresses that it contains already are not new, and most hints are of this kind. */
@@ -26,11 +26,11 @@ export interface HintContext {
 }
 
 interface JudgedHints {
-  /** Canonical addresses that are news, each once. */
+  /** The addresses that are new to the book, in canonical form and without duplicates. */
   readonly accepted: readonly { readonly fingerprint: string; readonly addresses: readonly string[] }[];
-  /** Entries and addresses left out. */
+  /** How many entries and addresses were left out. */
   readonly refused: number;
-  /** Addresses that were looked at. */
+  /** How many addresses were examined. */
   readonly looked: number;
 }
 
@@ -41,7 +41,7 @@ export function judgeHints(entries: readonly PeerEntry[], hintContext: HintConte
   let looked = 0;
   let refused = Math.max(0, entries.length - peersEntriesMax);
   for (const entry of entries.slice(0, peersEntriesMax)) {
-    // Rows are of members only: the list is searched for the others.
+    // Only members have rows, so the list of members is searched only for a fingerprint without a row.
     const row = Object.hasOwn(book, entry.fingerprint) ? book[entry.fingerprint] : undefined;
     if (row === undefined && (entry.fingerprint === own || !isListed(members, entry.fingerprint))) {
       refused += 1;

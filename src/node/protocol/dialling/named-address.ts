@@ -1,13 +1,14 @@
 /**
  * Peer addresses as operators write them: an IP address or a host name, and a port. Names are resolved at
- * each dial. Peers exchange IP addresses (`address.ts`), and each its own names.
+ * each dial. Peers pass on each other's IP addresses (`address.ts`), but a host name is sent only by the node
+ * that it names.
  */
 
 import { namedAddressCharactersMax } from '../limits.ts';
 import { formatAddress, parseAddress } from './address.ts';
 
 export interface NamedAddress {
-  /** In small letters, without a dot at its end. */
+  /** The host name in lower case, without a trailing dot. */
   readonly name: string;
   readonly port: number;
 }
@@ -37,7 +38,10 @@ export function normalisePeerAddresses(texts: readonly string[]): readonly strin
   return texts.flatMap((text) => normalisePeerAddress(text) ?? []);
 }
 
-/** Why a text is no address of a peer and what to write instead, to end a sentence; null when it is one. */
+/**
+ * Says why a text is not a peer's address and what to write instead, as the end of a sentence. Returns null
+ * for a valid address.
+ */
 export function peerAddressProblem(text: string): string | null {
   const address = parseAddress(text);
   if (address !== null) {
@@ -53,8 +57,9 @@ export function peerAddressProblem(text: string): string | null {
 }
 
 /**
- * Labels of letters, digits, hyphens and underscores (Docker has them in names). One whose last label is a
- * number would be read as an IPv4 address by the system: `127.1` and `0x7f000001` are 127.0.0.1 to it.
+ * A host name consists of labels of letters, digits, hyphens and underscores, which Docker uses in names. Its
+ * last label must not be a number, because the system would read the name as an IPv4 address: `127.1` and
+ * `0x7f000001` both mean 127.0.0.1.
  */
 function isHostName(name: string): boolean {
   if (name.length > nameCharactersMax) return false;

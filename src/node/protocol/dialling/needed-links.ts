@@ -6,7 +6,7 @@ import { leaderLinksMax, leaderLinksMin, linksMax, linksMin, meshMembersMax } fr
 export interface LinksView {
   /** Fingerprints of all members of the grove, ourselves included. */
   readonly members: readonly string[];
-  /** Links up, by fingerprint of the peer; absent means none. */
+  /** The open links, keyed by the peer's fingerprint. A peer without a link has no entry. */
   readonly linked: Readonly<Record<string, unknown>>;
   /** This node leads the grove. */
   readonly leads: boolean;
@@ -27,7 +27,8 @@ export function missesLinks(view: LinksView): boolean {
 
 // g[impl dial.leader] g[impl dial.metered]
 /**
- * A node of a larger grove dials until it has enough links, and closes surplus ones above the most it keeps.
+ * A node of a larger grove dials until it has `enough` links, and closes surplus links when it has more than
+ * `most`.
  */
 export function linkBounds({ leads, metered }: LinksView): {
   readonly enough: number;
@@ -45,8 +46,9 @@ export function spareLinks(view: LinksView): readonly string[] {
 
 // g[impl dial.dependants]
 /**
- * The peers that count towards the node's own links. A dependant counts until the next round, because every
- * node that starts has too few links for a moment.
+ * Returns the peers that count towards the node's own links. A peer that dialled this node and depends on it
+ * counts only until the next round. It counts for that long because every node that starts has too few links
+ * for a moment.
  */
 export function countedLinks(view: LinksView): readonly string[] {
   return Object.keys(view.linked).filter((fingerprint) => {
@@ -56,8 +58,8 @@ export function countedLinks(view: LinksView): readonly string[] {
 }
 
 /**
- * Whether links will be missing once no dependant counts any more. A hub that has just started has many links
- * that still count.
+ * Whether the node has too few links without those of the peers that depend on it. A hub that has just
+ * started has many such links, which `countedLinks` still counts.
  */
 export function missesOwnLinks(view: LinksView): boolean {
   const own = Object.keys(view.linked).filter((fingerprint) => {
@@ -67,7 +69,10 @@ export function missesOwnLinks(view: LinksView): boolean {
   return isMesh(view) || own.length < linkBounds(view).enough;
 }
 
-/** A metered node keeps the only link of a peer that dialled it, and no other link for a peer's sake. */
+/**
+ * Whether the peer depends on its link to this node, which must then stay open. A metered node keeps a link
+ * for a peer's sake only if the peer dialled it and has no other link.
+ */
 function dependsOnUs({ metered }: LinksView, row: BookRow | undefined): boolean {
   if (row === undefined || (metered && row.direction !== 'inbound')) return false;
   if (row.links !== null) return row.links < (metered ? 2 : linksMin);
@@ -77,8 +82,8 @@ function dependsOnUs({ metered }: LinksView, row: BookRow | undefined): boolean 
 
 // g[impl hint.links]
 /**
- * The links that a node says it has: one, too few, or enough. A node that nobody dials and whose own dials
- * fail cannot easily replace a link, so it never has enough.
+ * Returns the number of links that a node advertises, rounded to mean one, too few or enough. A node that
+ * nobody dials and whose own dials fail cannot easily replace a link, so it never says that it has enough.
  */
 export function linksToAdvertise(view: LinksView & { readonly wasDialled: boolean }): number {
   const count = Object.keys(view.linked).length;
@@ -92,15 +97,19 @@ export function knowsSilentMembers({ book = {} }: Pick<LinksView, 'book'>): bool
   return Object.values(book).some((row) => row.failures > 0 && !hasReach(row, 'dialled'));
 }
 
-/** Room for links that replace others, and for nodes that join. */
+/**
+ * How many inbound links a node accepts beyond one for each member. They are for links that replace others,
+ * and for nodes that join.
+ */
 const inboundLinksSpare = 256;
-/** The highest value of the option that lowers the bound. */
+/** The highest value of the option that limits inbound links. */
 export const inboundLinksSettingMax = membersMax + inboundLinksSpare;
 
 // g[impl dial.hub-bound]
 /**
- * Below how many inbound links a node accepts one of this peer: one of every member, unless its operator has
- * set fewer. The leader always finds room, because a hub without it serves nobody.
+ * This peer's link is accepted while the node has fewer inbound links than the returned number. There is room
+ * for every member, unless the operator has set a lower limit. That limit never applies to the leader,
+ * because a hub without a link to the leader serves nobody.
  */
 export function inboundLinksMaxFor(
   fingerprint: string,

@@ -25,7 +25,7 @@ import {
 export { isMesh, missesLinks };
 
 export interface DialView extends ReachView {
-  /** The node trades a link again after this many rounds; 0: in this one. */
+  /** The number of rounds until the node next trades a link. With 0 it trades in this round. */
   readonly roundsToTrade: number;
   /** Dials to unproven addresses that are still allowed. */
   readonly unverifiedLeft: number;
@@ -39,7 +39,7 @@ export interface PeerTarget {
 
 interface PlannedDial {
   readonly fingerprint: string;
-  /** In the order they are raced. */
+  /** The addresses to dial, in the order in which their attempts start. */
   readonly targets: readonly PeerTarget[];
   /** The link is to replace another one. */
   readonly trading: boolean;
@@ -66,7 +66,10 @@ export function planRound(view: DialView): DialPlan {
 }
 
 // g[impl dial.mesh] g[impl dial.parallel] g[impl dial.enough]
-/** Dials for missing links only, to `only` these peers or, with null, to anybody. */
+/**
+ * Plans dials for missing links, and no trades. `only` limits the dials to these peers, and null allows any
+ * member.
+ */
 export function planDials(view: DialView, only: readonly string[] | null): DialPlan {
   const candidates = waiting(view, only, false);
   const inFlight = dialsInFlight(view);
@@ -83,8 +86,8 @@ export function planDials(view: DialView, only: readonly string[] | null): DialP
 
 // g[impl dial.worked]
 /**
- * Dials that nobody answers take their full time-out. They must not keep a node without a link from dialling
- * its hub.
+ * Drops dials that are unlikely to be answered, to keep room for dials to a hub. An unanswered dial takes its
+ * full time-out, and must not keep a node without a link from dialling its hub.
  */
 function leaveRoom(
   view: DialView,
@@ -109,8 +112,8 @@ export function planImmediateDials(view: DialView, fingerprints: readonly string
 
 // g[impl transfer.other-link]
 /**
- * A trade out of turn, with a member that has answered before. Those with fewer failures come first, and then
- * those unseen for longer.
+ * Plans an extra trade of a link, with a member that has answered before. Members with fewer failures come
+ * first, and then those that have not been seen for longest.
  */
 export function planOtherLink(view: DialView): DialPlan {
   const candidates = Object.entries(dialsInFlight(view).length < dialsMax ? view.book : {})
@@ -132,7 +135,8 @@ export function planOtherLink(view: DialView): DialPlan {
  * running.
  */
 function planTrade(view: DialView): DialPlan {
-  // A metered node replaces its link only when that leads nowhere, or costs a metered peer a second one.
+  // A metered node replaces its link only when that link does not lead to the leader, or when it is a second
+  // link for another metered node.
   const isToMetered = countedLinks(view).some((fingerprint) => view.book[fingerprint]?.metered);
   const isDue = view.roundsToTrade === 0 && (view.metered !== true || isCutOff(view) || isToMetered);
   const candidates = isDue && dialsInFlight(view).length === 0 ? waiting(view, null, true) : [];
@@ -141,8 +145,8 @@ function planTrade(view: DialView): DialPlan {
 }
 
 /**
- * The link that closes after a trade: any spare link but the new one, or none when fewer than the minimum
- * would remain.
+ * Chooses the link that closes after a trade, which is any spare link but the new one. Returns null if fewer
+ * links than the minimum would remain.
  */
 export function tradedAway(
   view: LinksView & Pick<DialView, 'random'>,
@@ -187,10 +191,10 @@ function waiting(view: DialView, only: readonly string[] | null, isTrade: boolea
 
 // g[impl dial.choice]
 /**
- * Picks peers to dial: half of them those without a link for the longest time, the other half at random, so
+ * Picks the peers to dial. Half are those that have been without a link for longest, and half are random, so
  * that many dead members cannot block the reachable ones. The remaining peers follow as substitutes for peers
- * without a usable address. A node without a link, or whose dials go unanswered, takes those first that
- * answered before.
+ * without a usable address. A node that has no link, or whose dials go unanswered, starts with the members
+ * that have answered before.
  */
 function choose(candidates: readonly string[], view: DialView, count: number): Drawn<readonly string[]> {
   const { book, random } = view;
@@ -224,7 +228,8 @@ function planFor(
 
 // g[impl dial.unverified]
 /**
- * Addresses in the row's order; hints only as far as the budget reaches. The name of a hub needs no budget.
+ * Returns the addresses to dial, in the row's order. Hints are included only as far as the allowance for
+ * unproven addresses reaches, but the host name of a hub needs no allowance.
  */
 function targetsOf(fingerprint: string, row: BookRow | undefined, unverifiedLeft: number) {
   const known = row?.addresses ?? [];

@@ -17,12 +17,12 @@ import { byReach, missesLeader, type ReachView } from './worth-dialling.ts';
 
 export interface WayIn {
   readonly address: string;
-  /** The node that is believed to be there; null for an unknown one. */
+  /** The node that is believed to be at this address, or null if that is unknown. */
   readonly fingerprint: string | null;
   readonly isBeingAsked: boolean;
-  /** Times it was asked. */
+  /** How many times the address was asked for an introduction. */
   readonly asked: number;
-  /** Some node answered the last time. */
+  /** A node answered when the address was last asked. */
   readonly hasAnswered: boolean;
   /**
    * Sweeps since this address was asked. A long answer makes the count negative, which delays the next
@@ -33,7 +33,7 @@ export interface WayIn {
 
 interface WaysView extends ReachView {
   readonly fingerprint: string;
-  /** The newest first. */
+  /** The ways in, with the newest first. */
   readonly waysIn: readonly WayIn[];
 }
 
@@ -50,7 +50,10 @@ export const introductionsMax = 4;
 export const introductionBytesPerSweep = 16_384;
 /** A new way in is asked in every sweep until it was asked this often, which takes about two minutes. */
 const eagerTimes = 10;
-/** Sweeps between two questions: about a minute, five minutes, and two hours. */
+/**
+ * The number of sweeps between two questions to one address, at each pace: about a minute, five minutes, and
+ * two hours.
+ */
 const paces = { brisk: 3, slow: 12, rare: 320 };
 
 /**
@@ -100,8 +103,8 @@ export function waysInOfRows(rows: Book): readonly Pick<WayIn, 'address' | 'fing
 }
 
 /**
- * The ways in that no ordinary dial tries. A member that was invited again has lost its row, and so counts
- * until it is linked.
+ * Returns the ways in that no ordinary dial tries. A member that was invited again has lost its row in the
+ * address book, so its address counts as a way in until it is linked.
  */
 export function openWaysIn({ waysIn, book, linked, fingerprint: own }: WaysView): readonly WayIn[] {
   return waysIn.filter(({ address, fingerprint }) => {
@@ -132,7 +135,7 @@ export function dueWaysIn(view: WaysView): readonly WayIn[] {
 }
 
 function paceOf(view: WaysView, { asked }: WayIn, isAmongNewest: boolean): number {
-  // A revoked node may wait for years.
+  // A revoked node asks seldom, because it may wait for years to be invited again.
   if (!isListed(view.members, view.fingerprint)) return isAmongNewest ? paces.slow : paces.rare;
   if (asked < (isAmongNewest ? eagerTimes : 1)) return 1;
   return isAmongNewest ? paces.brisk : paces.slow;

@@ -1,6 +1,6 @@
 /**
- * Which members are worth a dial, and in which order. Most members of a grove behind NAT never answer, and
- * each dial to one of them costs more than an hour of keep-alives.
+ * Decides which members are worth dialling, and in which order. Most members of a grove behind NAT never
+ * answer, and each dial to one of them costs more traffic than an hour of keep-alives.
  */
 import { type Book, type BookRow, hasAnswered, hasReach, mayAnswer } from './book.ts';
 import { failedDialsAdvanceMax, lastReachedMax, roundsUntilCutOff } from './dial-limits.ts';
@@ -8,7 +8,10 @@ import type { LinksView } from './needed-links.ts';
 
 export interface ReachView extends LinksView {
   readonly book: Book;
-  /** Addresses that may still fail; negative when overdrawn. Absent: no limit. */
+  /**
+   * How many more addresses may be dialled in vain. The number is negative when the allowance is overdrawn,
+   * and absent when there is no limit.
+   */
   readonly failedDialsLeft?: number;
   /** Rounds since the last new report of the leader. */
   readonly roundsUnheard?: number;
@@ -23,7 +26,10 @@ export function isAlone({ linked }: Pick<LinksView, 'linked'>): boolean {
 }
 
 // g[impl dial.cut-off]
-/** The node has links, perhaps many, and none of them leads to the leader. */
+/**
+ * Whether the leader has not been heard for so long that none of the node's links seems to lead to it,
+ * however many there are.
+ */
 export function isCutOff({ leads, roundsUnheard = 0 }: ReachView): boolean {
   return !leads && roundsUnheard >= roundsUntilCutOff;
 }
@@ -52,7 +58,8 @@ export function worthDialling(view: ReachView, isTrade: boolean): (row: BookRow)
     if (failedDialsLeft > 0 || (alone && !metered)) return true;
     if ((alone || (!metered && isSearching(view))) && mayAnswer(row)) return true;
     if (isTrade) return false;
-    // The leader hears itself on either side of a cut, and the other side may be unable to dial it.
+    // The leader cannot tell that the grove is partitioned, because it always hears itself. It keeps
+    // dialling, since the members on the other side may be unable to dial it.
     if (leads && !metered && hasReach(row, 'dialled')) return true;
     if (hasAnswered(row) && (row.failures === 0 || row.isFresh)) return true;
     return row.isFresh && failedDialsLeft > -failedDialsAdvanceMax;
@@ -61,8 +68,9 @@ export function worthDialling(view: ReachView, isTrade: boolean): (row: BookRow)
 
 // g[impl dial.worked]
 /**
- * Members that this node reached by dialling, the latest first; then those that hints mark; then the others
- * in the given order. Metered members are the last of their kind.
+ * Sorts members by how likely they are to answer. First come those that this node has reached by dialling,
+ * latest first, then those that hints mark as reachable, then the others in the given order. Within each
+ * group, metered members come last.
  */
 export function byReach(book: Book, fingerprints: readonly string[]): readonly string[] {
   const ranked = fingerprints.map((fingerprint) => {
@@ -77,7 +85,8 @@ export function byReach(book: Book, fingerprints: readonly string[]): readonly s
 }
 
 /**
- * The members without a link that a node keeps retrying while it misses its leader: its hubs, if it has any.
+ * Returns the unlinked members that a node keeps retrying while it misses its leader. These are its hubs, if
+ * it has any.
  */
 export function lastReached(book: Book, linked: LinksView['linked'] = {}): readonly string[] {
   const answered = Object.keys(book).filter(

@@ -29,7 +29,8 @@ export function utf8Length(text: string): number {
 }
 
 /**
- * Whether the text has more bytes of UTF-8. Short text is not read: a UTF-16 unit takes at most three bytes.
+ * Whether the text takes more than `bytesMax` bytes in UTF-8. Short text need not be encoded, because a
+ * UTF-16 unit takes at most three bytes.
  */
 export function exceedsBytes(text: string, bytesMax: number): boolean {
   return text.length > bytesMax || (text.length * 3 > bytesMax && utf8Length(text) > bytesMax);

@@ -3,13 +3,16 @@
  * nothing is checked here.
  */
 
-/** Byte offsets; `end` is the first byte behind the range. */
+/** A range of byte offsets. `end` is the first byte after the range. */
 export interface Range {
   readonly start: number;
   readonly end: number;
 }
 
-/** Where the entries of a value begin, and where a further one would, counted from `offset`. */
+/**
+ * The positions at which the entries of an object or array begin, counted from `offset`. The last position is
+ * where one more entry would begin.
+ */
 export interface Layout {
   readonly offset: number;
   readonly starts: readonly number[];
@@ -17,7 +20,10 @@ export interface Layout {
 
 const layouts = new WeakMap<Uint8Array, ReadonlyMap<number, Layout>>();
 
-/** Spares `entriesOf` reading megabytes that were just printed. The keys are the starts of ranges. */
+/**
+ * Remembers where the entries begin, so that `entriesOf` need not scan megabytes that were just printed.
+ * `known` is keyed by the start of each range.
+ */
 export function rememberLayouts(canonical: Uint8Array, known: ReadonlyMap<number, Layout>): void {
   layouts.set(canonical, known);
 }

@@ -12,16 +12,21 @@ export function canonicalText(value: Json): string {
   return text;
 }
 
-/** The bytes that objects were read from, where those were canonical. What was read is never changed. */
+/**
+ * Maps an object to the canonical bytes that it was read from. An object that was read is never changed, so
+ * the bytes stay valid.
+ */
 const sources = new WeakMap<object, Uint8Array>();
 
-/** The same as UTF-8. */
+/** Returns the canonical text of a value as UTF-8. */
 export function canonicalBytes(value: Json): Uint8Array {
   const source = typeof value === 'object' && value !== null ? sources.get(value) : undefined;
   return source ?? utf8Bytes(canonicalText(value));
 }
 
-/** Spares making the canonical form of what was read from it. */
+/**
+ * Records that `value` was read from these canonical bytes, so that `canonicalBytes` need not print it again.
+ */
 export function rememberCanonical(value: object, bytes: Uint8Array): void {
   sources.set(value, bytes);
 }

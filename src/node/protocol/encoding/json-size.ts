@@ -7,9 +7,9 @@ import type { Json, JsonObject } from '../types.ts';
 import { utf8Length } from './bytes.ts';
 
 export interface JsonSize {
-  /** Of the canonical form. */
+  /** The length of the canonical form. */
   readonly bytes: number;
-  /** As the strict reader counts them. */
+  /** The number of JSON values, as the strict reader counts them. */
   readonly values: number;
 }
 
@@ -17,8 +17,8 @@ const sizeOfObject = memoized<object, JsonSize>(printedSize);
 const sizeByEntries = memoized((entries: readonly Json[]) => sizeOfList(entries, sizeOf));
 
 /**
- * Whether successive payloads have the same objects in this field. Each has params of its own, so caching
- * those one by one only costs.
+ * Whether successive payloads share the objects in this field. Each payload has its own objects in `params`,
+ * so caching those one by one would only cost time.
  */
 export function sharesEntries(name: string, field: Json): field is readonly Json[] {
   return Array.isArray(field) && name !== 'params';

@@ -13,9 +13,15 @@ import { sharesEntries } from './json-size.ts';
 
 interface PrintedList {
   readonly entries: readonly Json[];
-  /** From the first entry on. The byte behind each entry is a comma, or the closing bracket. */
+  /**
+   * The printed list without its opening bracket. The byte after each entry is a comma or the closing
+   * bracket.
+   */
   readonly bytes: Uint8Array;
-  /** Where each entry begins in `bytes`, and where a further one would. */
+  /**
+   * The offset in `bytes` at which each entry begins, followed by the offset at which one more entry would
+   * begin.
+   */
   readonly starts: readonly number[];
 }
 
@@ -23,11 +29,14 @@ const comma = utf8Bytes(',');
 const printObject = memoized((entry: Json & object) => canonicalBytes(entry));
 const noList: PrintedList = { entries: [], bytes: new Uint8Array(), starts: [0] };
 
-/** By the names of their fields. */
+/** The lists of the payload that was printed last, keyed by the name of their field. */
 let latest = new Map<string, PrintedList>();
 
 // g[impl payload.canonical]
-/** The payload's lists and their entries must never change. */
+/**
+ * Prints a payload as canonical bytes. Its lists and their entries must never change afterwards, because they
+ * are cached by identity.
+ */
 export function printPayload(json: JsonObject): Uint8Array {
   const pieces = [utf8Bytes('{')];
   let length = 1;

@@ -7,7 +7,10 @@ import { invisibleCharacters } from '../payload/names.ts';
 const invisibleEverywhere = new RegExp(invisibleCharacters.source, 'gu');
 
 // g[impl read.printable]
-/** At most `charactersMax` characters of `text`, an ellipsis for the rest, invisible ones as `\u{hex}`. */
+/**
+ * Cuts `text` after `charactersMax` characters with an ellipsis, and writes invisible characters as
+ * `\u{hex}`.
+ */
 export function printable(text: string, charactersMax: number): string {
   // A character has at most two code units, so later ones cannot be shown and are skipped.
   const characters = [...text.slice(0, (charactersMax + 1) * 2)];

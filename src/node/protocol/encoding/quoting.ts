@@ -12,7 +12,7 @@ export type Helper = (value: string) => Written;
 export const breaksLine = /[\u{0}-\u{1f}\u{7f}-\u{9f}\u{2028}\u{2029}]/u;
 const hiddenInJson = /[\u{7f}-\u{9f}\u{2028}\u{2029}\u{feff}]/gu;
 
-/** The same without tab and LF, and with the halves of a surrogate pair, which UTF-8 cannot carry. */
+/** The characters of `breaksLine` except tab and LF, plus lone surrogates, which UTF-8 cannot encode. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: refusing them is the point
 const unfitForDotenv = /[\u{0}-\u{8}\u{b}-\u{1f}\u{7f}-\u{9f}\u{2028}\u{2029}\p{Surrogate}]/u;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: XML 1.0 has no way to write these
@@ -38,22 +38,24 @@ export const plainHelper: Helper = (value) =>
     : write(value);
 
 export const helpers: { readonly [name: string]: Helper } = {
-  /** One word of a POSIX shell. */
+  /** Quotes the value as one word of a POSIX shell. */
   shell: (value) =>
     value.includes('\0')
       ? refuse('has a NUL, which no shell takes')
       : write(`'${value.replaceAll("'", "'\\''")}'`),
-  /** What stands behind `NAME=` in a file that systemd (`EnvironmentFile=`) and a shell read alike. */
+  /**
+   * Quotes the value to follow `NAME=` in a file that systemd (`EnvironmentFile=`) and a shell read alike.
+   */
   env: (value) =>
     breaksLine.test(value)
       ? refuse(`${lineProblem}, and a file of variables is one of lines`)
       : write(`"${value.replace(/["\\`$]/g, '\\$&')}"`),
   /** A JSON string with its quotes, which is also a valid YAML string. */
   json: (value) => write(JSON.stringify(value).replace(hiddenInJson, unicodeEscape)),
-  /** One parameter of an nginx directive. */
+  /** Quotes the value as one parameter of an nginx directive. */
   nginx: (value) => {
     if (breaksLine.test(value)) return refuse(lineProblem);
-    // nginx puts variables into quoted strings too, and knows no way to write a dollar sign.
+    // nginx expands variables even in quoted strings, and has no escape for a dollar sign.
     if (value.includes('$')) return refuse('has a $, which nginx takes for a variable');
     return write(`"${value.replace(/["\\]/g, '\\$&')}"`);
   },
@@ -75,7 +77,7 @@ export const helperNames: readonly string[] = Object.keys(helpers);
 /** The one helper that writes bytes instead of text. */
 export const bytesHelperName = 'from-base64';
 
-/** The bytes of base64 with its padding, on any number of lines; null for other text. */
+/** Decodes padded base64, which may span several lines. Returns null for any other text. */
 export function decodedBytes(value: string): Uint8Array | null {
   const text = value.replace(/\s/g, '');
   if (text.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(text)) return null;
@@ -83,8 +85,8 @@ export function decodedBytes(value: string): Uint8Array | null {
 }
 
 /**
- * What stands behind `NAME=` in a `.env` file. Node, python-dotenv, Compose and a shell agree on no escape,
- * so the value stands unchanged between quotes in which none of them reads anything into it.
+ * Quotes a value to follow `NAME=` in a `.env` file. Node, python-dotenv, Compose and a shell agree on no
+ * escape, so the value is written unchanged, between quotes in which all of them take it literally.
  */
 function dotenv(value: string): Written {
   const unfit = (what: string) =>
@@ -92,7 +94,7 @@ function dotenv(value: string): Written {
       `${what}, and readers of .env files disagree on that: choose another value, or the helper env or json`,
     );
   if (unfitForDotenv.test(value)) return unfit('has a control character');
-  // python-dotenv puts variables in, and reads `\\` and `\'` as escapes, between single quotes too.
+  // Even between single quotes, python-dotenv expands variables and reads `\\` and `\'` as escapes.
   const variableAt = value.indexOf('${');
   if (variableAt !== -1 && value.includes('}', variableAt)) return unfit('has a $ before braces');
   if (/\\(\\|$)/.test(value)) return unfit('has two backslashes in a row, or one at its end');
@@ -100,27 +102,31 @@ function dotenv(value: string): Written {
   return /["$`\\]/.test(value) ? unfit('has a \' together with ", $, ` or \\') : write(`"${value}"`);
 }
 
-/** `{{{name}}}` and the text of a template that asks for CRLF. */
+/**
+ * Converts line ends to CRLF. In a template that asks for CRLF, this applies to its text and to the values of
+ * `{{{name}}}`.
+ */
 export function withCrlf(text: string): string {
   return text.replace(/\r?\n/g, '\r\n');
 }
 
 /**
- * Every text that a template can make of a value, without the quotes around it. Also as a program prints
- * JSON.
+ * Returns every form in which a template can write a value, without the quotes around it, and the forms in
+ * which programs print the value.
  */
 export function writtenForms(value: string): readonly string[] {
   const written = Object.values(helpers).flatMap((helper) => {
     const form = helper(value);
-    // A helper that writes no quotes around a value escapes those in it.
+    // A leading quote is always the helper's own, because a helper that adds no quotes escapes those in the
+    // value.
     return form.ok ? [/^["']/.test(form.text) ? form.text.slice(1, -1) : form.text] : [];
   });
   return [value, withCrlf(value), ...printedForms(value), ...written];
 }
 
 /**
- * As programs print a text in an error: the JSON of Node, Python and Go, `repr`, `ascii` and bytes of Python,
- * and `inspect` of Node.
+ * Returns the forms in which programs print a text in an error: the JSON of Node, Python and Go, Python's
+ * `repr`, `ascii` and bytes, and Node's `inspect`.
  */
 function printedForms(value: string): readonly string[] {
   if (/^[\w .,:;=+/@-]*$/.test(value)) return [];

@@ -15,7 +15,7 @@ export function readCanonicalObject(bytes: Uint8Array, limits: Limits = payloadL
   return readPrinted(decodeStrictly(bytes), limits);
 }
 
-/** The same for fields of an object, without the braces around them. */
+/** Like `readCanonicalObject`, for the fields of an object without the braces around them. */
 export function readCanonicalFields(bytes: Uint8Array, limits: Limits): JsonObject | null {
   const fields = decodeStrictly(bytes);
   return fields === null ? null : readPrinted(`{${fields}}`, limits);
@@ -27,7 +27,10 @@ function readPrinted(text: string | null, limits: Limits): JsonObject | null {
   return read.ok && reprint(read.value.value) === text ? (read.value.value as JsonObject) : null;
 }
 
-/** With sorted fields and whole numbers the platform prints the canonical text, many times faster. */
+/**
+ * Prints the canonical text. If all fields are sorted and all numbers are whole, `JSON.stringify` gives that
+ * text many times faster.
+ */
 export function reprint(value: Json): string {
   return isInOrder(value) ? JSON.stringify(value) : canonicalText(value);
 }

@@ -49,8 +49,8 @@ export function parseStrictJson(
 
 // g[impl read.nonce]
 /**
- * The same, but a whole number under the key `nonce` of the top-level object is returned as its digits, so
- * that numbers of 64 bits survive. A `nonce` that is not a number stays in the value.
+ * Like `parseStrictJson`, but returns a whole number under the top-level key `nonce` as its digits, so that
+ * numbers of 64 bits survive. A `nonce` that is not a number stays in the value.
  */
 export function parseStrictJsonWithNonce(
   bytes: Uint8Array,
@@ -71,7 +71,7 @@ function parse(
   return new Reader(text, nonceAsDigits, limits).read();
 }
 
-/** The same reader for text that `decodeStrictly` gave. */
+/** Like `parseStrictJson`, for text that `decodeStrictly` has already decoded. */
 export function parseStrictText(text: string, limits: Limits): Result<JsonWithNonce, JsonRefusal> {
   return new Reader(text, false, limits).read();
 }
@@ -93,7 +93,7 @@ function refuse(
   return { ok: false, reason: { code, message, at } };
 }
 
-/** Ends the reading at any depth. Only `Reader.read` catches it. */
+/** Thrown to end the reading at any depth. Only `Reader.read` catches it. */
 class Refused {
   readonly refusal: JsonRefusal;
 
@@ -228,7 +228,7 @@ class Reader {
     return true;
   }
 
-  /** True when a number stood here, with its digits in `nonce`. */
+  /** If the next value is a number, keeps its digits in `nonce` and returns true. */
   private readNonce(): boolean {
     this.skipSpace();
     const unit = this.text.charCodeAt(this.position);

@@ -4,12 +4,13 @@
  */
 import { timestampCharactersMax } from '../limits.ts';
 
-/** Without the 24th hour, which the platform would take for the next day. */
+/** The pattern excludes hour 24, which `Date.parse` would take for the next day. */
 const pattern = /^\d{4}-\d{2}-\d{2}T(?:[01]\d|2[0-3]):\d{2}:\d{2}(?:\.\d+)?Z$/;
 
 /** Milliseconds since the Unix epoch, or null when the text is not a real moment in UTC. */
 export function parseTimestamp(text: string): number | null {
-  // A payload's date is read when it is validated, and again when it is compared with the clock.
+  // The last result is cached, because a payload's date is read when it is validated and again when it is
+  // compared with the clock.
   if (text !== parsed.text) parsed = { text, milliseconds: readTimestamp(text) };
   return parsed.milliseconds;
 }
@@ -23,7 +24,7 @@ function readTimestamp(text: string): number | null {
   if (text.length > timestampCharactersMax || !pattern.test(text)) return null;
   const milliseconds = Date.parse(text);
   if (Number.isNaN(milliseconds)) return null;
-  // The platform rolls the 30th of February over into March.
+  // `Date.parse` rolls a date such as 30 February over into March, so check that the day is still the same.
   const day = Number(text.slice(8, 10));
   return day <= 28 || new Date(milliseconds).getUTCDate() === day ? milliseconds : null;
 }
@@ -31,7 +32,7 @@ function readTimestamp(text: string): number | null {
 /** Caches the text of the last second, because many timestamps fall into the same one. */
 let printed = { second: Number.NaN, text: '' };
 
-/** Whole seconds, `Z`: the form we emit. */
+/** Prints a timestamp as Grove always writes it, in whole seconds and ending in `Z`. */
 export function formatTimestamp(milliseconds: number): string {
   const second = Math.floor(milliseconds / 1_000);
   if (second !== printed.second)

@@ -39,7 +39,10 @@ export function pushPayload(turn: Turn, event: PayloadVerified): boolean {
   return true;
 }
 
-/** False for a known payload: one that could not be stored is verified a second time. */
+/**
+ * Makes the offer the newest payload. Returns false if it is not new, which happens when a payload could not
+ * be stored and is verified a second time.
+ */
 function takeOffer(turn: Turn, offer: Offer): boolean {
   const { version } = turn.state.newest;
   if (isLater(version, offer.version) || sameVersion(offer.version, version)) return false;
@@ -139,8 +142,8 @@ export function feedsPeer(turn: Turn, { theyWant, grafted, sent }: TreeLink): bo
 
 // g[impl gossip.patch-first]
 /**
- * The leader and a hub have a new payload before most of their peers, so an announcement would seldom save a
- * copy.
+ * Whether this node is the leader or a hub. Those have a new payload before most of their peers, so
+ * announcing it first would seldom save a copy.
  */
 function isFirstToHave({ claim, links }: TreeState): boolean {
   return claim?.role === 'leader' || links.length > leaderLinksMax;
@@ -148,8 +151,8 @@ function isFirstToHave({ claim, links }: TreeState): boolean {
 
 // g[impl leader.recovery]
 /**
- * A member sent the leader its own payload. The leader stores it first, and the next round of announcements
- * sends it.
+ * Whether a member has sent the leader one of the leader's own payloads. The leader stores it first, and the
+ * next round of announcements sends it on.
  */
 function isTakenBack({ claim, fingerprint }: TreeState, event: PayloadVerified): boolean {
   if (claim?.role !== 'leader' || event.fingerprint === fingerprint) return false;

@@ -9,20 +9,23 @@ import type { PushMode } from '../types.ts';
 import { isStaying, sameVersion, type TreeLink, type TreeState } from './tree-state.ts';
 
 export interface TreeView {
-  /** Of the newest verified version. */
+  /** The number of the newest verified version. */
   readonly seq: number;
   /**
-   * The peer that delivered that version; this node if it published the version, null if it read it from its
-   * disk.
+   * The peer that delivered the newest version. This is the node itself if it published the version, and null
+   * if it read the version from its disk.
    */
   readonly from: string | null;
   readonly links: readonly {
     readonly linkId: string;
     readonly fingerprint: string;
-    /** From the peer to this node, and the other way: each receiver chooses for itself. */
+    /**
+     * The link's mode from the peer to this node; `outbound` is the other way. The two can differ, because
+     * each receiver chooses for itself.
+     */
     readonly inbound: 'eager' | 'lazy';
     readonly outbound: 'eager' | 'lazy';
-    /** What the newest version did on this link. */
+    /** Whether the newest version was received, sent or only announced over this link. */
     readonly newest: 'received' | 'sent' | 'announced' | null;
     readonly theirSeq: number;
   }[];
@@ -30,7 +33,7 @@ export interface TreeView {
 
 export interface RouteView {
   readonly leader: string | null;
-  /** Links between this node and the leader; null while that is unknown. */
+  /** The number of hops between this node and the leader, or null while that is unknown. */
   readonly rank: number | null;
   /** Reports that wait to be handed on, and reports that the next hop has not confirmed yet. */
   readonly waiting: number;
@@ -40,7 +43,10 @@ export interface RouteView {
   readonly links: readonly {
     readonly linkId: string;
     readonly fingerprint: string;
-    /** Null for a peer that has not sent the leader's newest report. */
+    /**
+     * The number of hops between the peer and the leader. Null for a peer that has not sent the leader's
+     * newest report.
+     */
     readonly rank: number | null;
     readonly isNextHop: boolean;
     readonly isSilent: boolean;
@@ -71,7 +77,10 @@ export function treeViewOf({ newest: { version }, delivery, links }: TreeState):
   };
 }
 
-/** `holdings`: the links of the tree, by which reports go around a peer that has vanished. */
+/**
+ * `holdings` has the links of the broadcast tree, which help to route reports around a peer that has
+ * vanished.
+ */
 export function routeViewOf(relay: RelayState, holdings?: Holdings): RouteView {
   const leader = relay.membership?.leaderFingerprint ?? null;
   const hop = nextHopOf(relay, holdings);

@@ -11,7 +11,10 @@ import { feedsPeer, sendNewest, shouldSend } from './eager-push.ts';
 import { isStaying, sameVersion, type TreeLink, type TreeState, treeTimes } from './tree-state.ts';
 import { hasLongPayloads, noVersion, type Turn } from './tree-turn.ts';
 
-/** Rounds that announce over every link. A peer that links again is a sign that more links may break. */
+/**
+ * How many rounds announce over every link after a repair, and after a known peer links again. A peer that
+ * links again is a sign that more links may break.
+ */
 export const fullRoundsAfter = { repair: 2, relink: 12 };
 
 /**
@@ -20,7 +23,7 @@ export const fullRoundsAfter = { repair: 2, relink: 12 };
  */
 const steadyLinksMax = 4;
 
-/** Rounds without a repair after which each next wait is twice as long. */
+/** After this many rounds without a repair, the delay of each further round doubles. */
 const quietRoundsMin = 12;
 
 /** Rounds without a repair after which announcements have their longest delay. */
@@ -32,7 +35,9 @@ const quietRoundsMax = quietRoundsMin + Math.ceil(Math.log2(treeTimes.announceMa
  */
 const calmRoundsApart = 4;
 
-/** A peer that announced none of more than this many versions is taken to announce seldom. */
+/**
+ * A peer that has let more than this many versions pass without announcing one is assumed to announce seldom.
+ */
 const silentVersions = 4;
 
 export function noteStored(turn: Turn, claim: Claim, lineBytes: number): void {
@@ -113,8 +118,8 @@ function probe(turn: Turn, justAnnounced: readonly TreeLink[]): void {
 }
 
 /**
- * Unannounced links to peers that may lack the stored payload, and to the leader, which shows its operator
- * who has it.
+ * Returns the unannounced links that are due for an announcement. They lead to peers that may lack the stored
+ * payload, or to the leader, which shows its operator who has the payload.
  */
 function dueLinks(turn: Turn): readonly TreeLink[] {
   const { claim } = turn.state;
@@ -181,8 +186,8 @@ export function sayHello(turn: Turn, linkId: string): void {
 
 // g[impl gossip.one-copy]
 /**
- * A peer that is ahead takes any hello that wants payloads for a request, and another peer was asked
- * already.
+ * Whether a hello that wants payloads would fetch a second copy. A peer that is ahead takes any such hello
+ * for a request, and another peer has been asked already.
  */
 function wouldSendCopy(turn: Turn, link: TreeLink): boolean {
   const asked = turn.state.search?.asked?.linkId;
@@ -198,7 +203,7 @@ function isCalm(state: TreeState): boolean {
   return state.quietRounds > quietRoundsMin && !hasLongPayloads(state);
 }
 
-/** Over how many links a round announces; null: over all that are due. */
+/** Returns how many links a round announces over, or null if it announces over all links that are due. */
 function roundLinksMax(state: TreeState, isInBurst: boolean): number | null {
   const { quietRounds, fullRounds } = state;
   if (!isInBurst || fullRounds > 0) return null;

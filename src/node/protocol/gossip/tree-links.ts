@@ -70,11 +70,12 @@ export function hearHello(turn: Turn, linkId: string, hello: HelloMessage): void
   if (before === undefined || link === null) return;
   if (link.theyWant !== before.theyWant) noteRepair(turn);
   if (before.readsPatches && !link.readsPatches) {
-    // It could not apply the patch it was sent.
+    // The peer could not apply the patch that it was sent, so it needs the whole payload.
     turn.edit(link).sent = null;
     if (isLater(turn.state.newest.version, link.theirs)) sendNewest(turn, linkId);
   } else if (asksAgain(turn, link, hello)) {
-    // Its hello may have crossed the payload. The hello that answers this announcement has not.
+    // The peer's hello may have crossed the payload on its way. So announce again: a hello that answers this
+    // announcement proves that the payload is still missing.
     sayHello(turn, linkId);
     turn.update(linkId, { sent: null });
   } else if (shouldSend(turn, link, 'hello')) sendNewest(turn, linkId);
@@ -98,8 +99,8 @@ function noteHello(turn: Turn, linkId: string, hello: HelloMessage): TreeLink | 
   const link = turn.link(linkId);
   if (link === undefined) return null;
   const claimed = versionFrom(hello.line, hello.our_seq, hello.our_payload_hash);
-  // A hello that wants payloads and claims nothing new asks for what was announced, or the peer lost the
-  // link that brought it.
+  // A hello that wants payloads is a graft if the link was lazy, or if the hello claims nothing new. The peer
+  // then asks for what was announced, or has lost the link that brought its payloads.
   const isGraft = link.theyWant === 'hello' || (link.boot !== null && link.claimedSeq === claimed.seq);
   const noted = turn.edit(link);
   noted.boot = hello.nonce;

@@ -118,11 +118,12 @@ export function prune(turn: Turn, linkId: string, seq: number): void {
   const link = turn.link(linkId);
   if (link === undefined) return;
   const twins = links.filter(({ fingerprint }) => fingerprint === link.fingerprint);
-  // Noted for every link to that process: this one may be the duplicate that closes soon, and neither side
-  // will mention a payload again that both have sent.
+  // Note on every link to that process that the peer holds the payload. This link may be the duplicate that
+  // closes soon, and neither side mentions a payload again once both have sent it.
   if (seq === newest.version.seq)
     for (const twin of twins) if (twin.boot === link.boot) turn.noteHeld(twin.linkId, newest.version);
-  // Two links to one peer would carry every payload twice, and the duplicate link closes soon.
+  // Never prune the link that is to bring the next payload, or one of two links to the same peer. Two such
+  // links carry every payload twice, but the duplicate closes soon.
   if (linkId === source || twins.length > 1) return;
   noteRepair(turn);
   wantAnnouncements(turn, linkId);
@@ -165,7 +166,10 @@ export function wantAnnouncements(turn: Turn, linkId: string): void {
   sayHello(turn, linkId);
 }
 
-/** The next hello carries the new push mode, and is sent even if the peer knows which payload we hold. */
+/**
+ * Changes the push mode that we want without sending a hello now. The next round sends one, even if the peer
+ * knows which payload we hold.
+ */
 function wantLater(turn: Turn, linkId: string, push: PushMode): void {
   const link = turn.link(linkId);
   if (link === undefined || link.weWant === push) return;

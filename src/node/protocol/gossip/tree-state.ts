@@ -9,9 +9,12 @@ import type { Claim } from '../wire/hello-from.ts';
 /** The newest payload that was verified here, stored or not. */
 export interface Offer {
   readonly version: VersionId;
-  /** Of its whole `version` line. */
+  /** The length of the payload's whole `version` line. */
   readonly lineBytes: number;
-  /** The previous payload, and the size of the patch against it; null when there is no such patch. */
+  /**
+   * The hash of the previous payload, and the length of the line that patches it into this one. Null if there
+   * is no such patch.
+   */
   readonly patch: { readonly base: string; readonly lineBytes: number } | null;
 }
 
@@ -21,9 +24,9 @@ export interface TreeLink {
   readonly fingerprint: string;
   /** The peer's boot number; null until it said hello. */
   readonly boot: string | null;
-  /** The newest payload the peer is known to hold: it claimed it, or brought it. */
+  /** The newest payload that the peer is known to hold, because it claimed or delivered that payload. */
   readonly theirs: VersionId;
-  /** Of its last hello. */
+  /** The version number that the peer's last hello claimed. */
   readonly claimedSeq: number;
   /**
    * Whether the peer wants whole payloads (`version`: the link is eager) or announcements (`hello`: it is
@@ -42,19 +45,20 @@ export interface TreeLink {
   readonly needsWhole: boolean;
   /** The last payload we sent. */
   readonly sent: VersionId | null;
-  /** What our last hello claimed. */
+  /** The payload that our last hello over this link claimed. */
   readonly announced: VersionId | null;
   /**
    * No round has announced over this link yet. A new peer needs an announcement to request a long payload.
    */
   readonly isNew: boolean;
-  /** The surplus link of two to one peer: it closes in a moment. */
+  /** This link duplicates another link to the same peer, and closes in a moment. */
   readonly retiring: boolean;
 }
 
 /**
- * How an announced payload should arrive: over the announcing link, which is eager, right after its greeting;
- * over another eager link, because this one is lazy; over either; or only after a graft.
+ * How an announced payload is expected to arrive. `over-this-link`: the announcing link is eager, and has
+ * just greeted. `over-another`: the announcing link is lazy, so another link should bring the payload.
+ * `over-either`: both are possible. `when-asked`: the payload comes only after a graft.
  */
 export type Coming = 'over-this-link' | 'over-another' | 'over-either' | 'when-asked';
 
@@ -70,7 +74,7 @@ export interface Announcer {
  */
 export interface Search {
   readonly wanted: VersionId;
-  /** In the order of their announcements. */
+  /** The announcers that have not been asked yet, in the order of their announcements. */
   readonly announcers: readonly Announcer[];
   readonly asked: Announcer | null;
 }
@@ -80,15 +84,18 @@ export interface TreeState {
   /** The process's boot number. */
   readonly boot: string;
   /**
-   * Whole lines with more bytes are announced before they are sent, unless the link was grafted or has
-   * carried a payload.
+   * A payload whose line is longer than this is announced before it is sent, unless the link was grafted or
+   * has carried a payload.
    */
   readonly announceFirstBytes: number;
-  /** Null while the node is in no grove. */
+  /** The stored payload that hellos claim, or null while the node is in no grove. */
   readonly claim: Claim | null;
-  /** `unlisted`: members of the stored payload that a newer one removes, until the newest is stored. */
+  /**
+   * The newest verified payload. Until it is stored, `unlisted` has the members of the stored payload that
+   * have been removed since.
+   */
   readonly newest: Offer & { readonly unlisted?: readonly string[] };
-  /** In the order in which the links were opened. */
+  /** The open links, in the order in which they were opened. */
   readonly links: readonly TreeLink[];
   /**
    * The eager link that is expected to deliver the next payload; null when no open link delivered the newest
@@ -110,12 +117,15 @@ export interface TreeState {
   readonly isInBurst: boolean;
   /** No payload was stored for some time, and the stored payload has been announced to every peer. */
   readonly isRested: boolean;
-  /** The process has just started after a crash, which may have taken its newest payload. */
+  /** The process has just started after a crash, in which it may have lost its newest payload. */
   readonly isRecovering: boolean;
 }
 
 export type TreeEvent =
-  /** A link is up; nothing was said on it. `isKnown`: the peer is or was linked since the process started. */
+  /**
+   * A link has opened, and no hello has come over it yet. `isKnown` says that the peer has had a link to this
+   * process before, or still has one.
+   */
   | {
       readonly type: 'link.opened';
       readonly linkId: string;
@@ -123,7 +133,10 @@ export type TreeEvent =
       readonly isKnown: boolean;
     }
   | { readonly type: 'link.greeted' | 'link.heard'; readonly linkId: string; readonly hello: HelloMessage }
-  /** Another link to the same peer is kept. `isSameProcess`: both lead to one process. */
+  /**
+   * This link is given up for another one to the same peer. `isSameProcess` says that both links lead to the
+   * same process.
+   */
   | {
       readonly type: 'link.replaced';
       readonly linkId: string;
@@ -131,7 +144,7 @@ export type TreeEvent =
       readonly isSameProcess: boolean;
     }
   | { readonly type: 'link.gone'; readonly linkId: string }
-  /** The dial loop has more links than it wants and offers this peer's for closing. */
+  /** The dial loop has more links than it wants, and proposes closing the links to this peer. */
   | { readonly type: 'link.surplus'; readonly fingerprint: string }
   /** The payload in force removes the peer. */
   | {
@@ -143,7 +156,10 @@ export type TreeEvent =
        */
       readonly isFormer?: boolean;
     }
-  /** `linkId` and `boot` are null for our own payload and for one that had been parked. */
+  /**
+   * A payload was verified. `linkId` and `boot` are null for our own payload, and for one that had been
+   * parked.
+   */
   | {
       readonly type: 'payload.verified';
       readonly linkId: string | null;
@@ -173,8 +189,8 @@ export type TreeEvent =
 export type TreeOutput =
   | { readonly do: 'say-hello'; readonly linkId: string; readonly hello: HelloMessage }
   /**
-   * `base`, `baseSeq`: the hash and number of a payload that the peer holds, and of which it can be sent a
-   * patch.
+   * Sends a payload. `base` and `baseSeq` are the hash and number of a payload that the peer holds, so that
+   * it can be sent a patch.
    */
   | {
       readonly do: 'send-payload';
@@ -184,32 +200,38 @@ export type TreeOutput =
       readonly baseSeq?: number;
     }
   | { readonly do: 'close-link'; readonly linkId: string }
-  /** Set the timer anew. */
+  /** Starts the timer, or restarts it if it is running. */
   | { readonly do: 'wait'; readonly timer: 'announcements' | 'search' | 'rest'; readonly ms: number }
   | { readonly do: 'stop-waiting'; readonly timer: 'search' };
 
 export type PayloadVerified = Extract<TreeEvent, { type: 'payload.verified' }>;
 
-/** Milliseconds. */
+/** The times of the broadcast tree, in milliseconds. */
 export const treeTimes = {
   /**
    * The first rounds of announcements after a change of the tree come this long after a payload is stored.
    */
   announceMin: 30,
-  /** The longest wait: a tree that needed no repair for a while is hardly watched. */
+  /**
+   * The longest delay of a round of announcements. A tree that has needed no repair for a while needs few
+   * announcements.
+   */
   announceMax: 1_000,
   /**
    * After this long without a payload, the next one is announced soon again: a few extra messages show
    * quickly which peers have it.
    */
   rest: 1_500,
-  /** After the rest and this time, the payload is announced even to the peers that hold it. */
+  /**
+   * When the tree has rested and this further time has passed, the payload is announced even to the peers
+   * that already hold it.
+   */
   tellAll: 3_000,
   /** A payload is requested this long after its announcement if no eager link delivered it. */
   search: 18,
   /** A link asked for a payload has this long to begin its answer, before the next announcer is asked. */
   answer: 2_000,
-  /** By this time after a crash, a running peer has sent any payload that the crash took. */
+  /** By this time after a crash, a running peer has sent any payload that this node lost in the crash. */
   recovery: 60_000,
 };
 
@@ -221,7 +243,7 @@ export function sameVersion(left: VersionId | null, right: VersionId | null): bo
   return left !== null && right !== null && left.seq === right.seq && left.hash === right.hash;
 }
 
-/** Both sides use the link, and neither gives it up. */
+/** Whether the peer has greeted over the link, and the link is not about to close as a duplicate. */
 export function isStaying({ boot, retiring }: TreeLink): boolean {
   return boot !== null && !retiring;
 }

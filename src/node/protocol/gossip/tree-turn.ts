@@ -29,7 +29,10 @@ export class Turn {
     return isLater(theirs, this.state.newest.version);
   }
 
-  /** What a peer holds never becomes less while the link lasts. */
+  /**
+   * Notes that the peer holds `version`, unless it is known to hold a later one. A peer never goes back while
+   * its link lasts.
+   */
   noteHeld(linkId: string, version: VersionId): void {
     const link = this.link(linkId);
     if (link !== undefined && !isLater(link.theirs, version)) this.edit(link).theirs = version;

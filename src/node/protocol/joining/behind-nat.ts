@@ -4,7 +4,10 @@ import { parseAddress } from '../dialling/address.ts';
 export const natWaysOut =
   "A node behind NAT cannot be dialled, and there are three ways out: add a member with a public address; forward a port to the node and start it with `--advertise ADDRESS`; or, for a leader's first member, let the leader dial it with `invite FINGERPRINT LABEL --at ADDRESS`";
 
-/** RFC 1918, the shared space of carriers (RFC 6598), and unique local IPv6 addresses (RFC 4193). */
+/**
+ * The private ranges of RFC 1918, the range for carrier-grade NAT (RFC 6598), and unique local IPv6 addresses
+ * (RFC 4193).
+ */
 const privateIp =
   /^(?:10\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.|f[cd][0-9a-f]{2}:)/;
 

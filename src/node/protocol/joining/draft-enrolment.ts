@@ -10,9 +10,10 @@ const fallbackLabel = 'node';
 
 // g[impl enrolment.labels] g[impl enrolment.together]
 /**
- * All members afterwards. Newcomers beyond `membersMax` are left out, and those who are members already keep
- * their label. `reserved`: names of groups, and former labels. `skipsGaps`: that list may be incomplete, so a
- * number below the highest one in use counts as reserved.
+ * Returns the members with the newcomers added. Newcomers beyond `membersMax` are left out, and those who are
+ * members already keep their label. `reserved` has the names of groups and the labels of former members.
+ * `skipsGaps` says that this list may be incomplete, so every number below the highest one in use counts as
+ * reserved too.
  */
 export function withNewcomers(
   members: readonly Member[],
@@ -39,7 +40,10 @@ export function withNewcomers(
   return after;
 }
 
-/** `clinic-` numbered: clinic-1, clinic-2, …; `web` not numbered: web, web-2, web-3, … */
+/**
+ * Finds a label that is not taken. A numbered `clinic-` gives clinic-1, clinic-2 and so on. An unnumbered
+ * `web` gives web, web-2, web-3 and so on.
+ */
 function freeLabel(wanted: string, isNumbered: boolean, taken: ReadonlySet<string>, from: number): string {
   for (let number = from; ; number += 1) {
     const ending = isNumbered ? String(number) : number === 1 ? '' : `-${number}`;

@@ -20,13 +20,13 @@ export interface EnrolmentToken {
 const enrolmentTokenPrefix = 'grovetoken1:';
 const secretBytes = 32;
 const checksumBytes = 4;
-/** Base64url digits of the secret and its checksum. */
+/** The length of the secret and its checksum in base64url. */
 const secretCharacters = ((secretBytes + checksumBytes) * 4) / 3;
-/** Digits of a secret's hash by which operators name its token. */
+/** Operators name a token by this many digits of its secret's hash. */
 const idDigits = 12;
 
 // g[impl enrolment.token]
-/** One line of ASCII without spaces. */
+/** Writes a token as one line of ASCII without spaces. */
 export function encodeEnrolmentToken({ secret, invite }: EnrolmentToken): string {
   const checked = decodeHex(secret + checksumOf(secret));
   return `${enrolmentTokenPrefix}${encodeBase64url(checked)}.${encodeInvite(invite).slice(invitePrefix.length)}`;
@@ -48,7 +48,10 @@ export function decodeEnrolmentToken(text: string): Result<EnrolmentToken, strin
     : { ok: false, reason: 'there are two enrolment tokens in this: copy one of them' };
 }
 
-/** Whether a pasted text is meant as a token, even a damaged one. An invite in the same text wins. */
+/**
+ * Whether a pasted text is meant as a token, even a damaged one. False if the text also has a valid invite,
+ * which takes precedence.
+ */
 export function hasEnrolmentToken(text: string): boolean {
   return /grovetoken1:/i.test(compactPaste(text.slice(0, pastedCharactersMax))) && !decodeInvite(text).ok;
 }
@@ -70,7 +73,7 @@ function readToken(text: string): Result<EnrolmentToken, string> {
   return { ok: true, value: { secret, invite: invite.value } };
 }
 
-/** SHA-256 of the secret: what the leader keeps instead of it. */
+/** The leader stores this SHA-256 hash in place of the token's secret. */
 export function hashOfSecret(secret: string): string {
   return sha256Hex(decodeHex(secret));
 }

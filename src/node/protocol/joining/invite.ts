@@ -14,7 +14,10 @@ import { inviteCharactersMax, inviteInvitersMax, inviteNamesMax, pastedCharacter
 import type { Json, JsonObject, Result } from '../types.ts';
 
 export interface Invite {
-  /** Where to dial, best first, each with the fingerprint expected there: IP addresses, at most 16. */
+  /**
+   * The IP addresses to dial, at most 16 and best first. Each comes with the fingerprint that is expected
+   * there.
+   */
   readonly inviters: readonly PeerTarget[];
   /** Inviters with host names, at most 4. Absent when there are none. */
   readonly names?: readonly PeerTarget[];
@@ -23,9 +26,15 @@ export interface Invite {
   readonly leader_key: string | null;
   /** Null when not known yet. */
   readonly grove_id: string | null;
-  /** 64 hex digits: with it the new member knows whom to believe should the leader's key be stolen. */
+  /**
+   * The public recovery key, as 64 hex digits. It lets the new member verify a recovery if the leader's key
+   * is ever stolen.
+   */
   readonly recovery_key?: string;
-  /** The leader dials the invited node, which lets it in while it joins. Never in a token. */
+  /**
+   * The leader will dial the invited node, which accepts that link while it joins. A token never has this
+   * field.
+   */
   readonly leader_dials?: true;
 }
 
@@ -50,8 +59,8 @@ const checksumDigits = 8;
 
 // g[impl payload.invite-names]
 /**
- * One line of ASCII without spaces. Throws on an invite that `decodeInvite` would refuse: that is our own
- * mistake.
+ * Writes an invite as one line of ASCII without spaces. Throws on an invite that `decodeInvite` would refuse,
+ * because that is a programming error.
  */
 export function encodeInvite(invite: Invite): string {
   const checked = checkWritten(invite);
@@ -80,16 +89,18 @@ export function decodeInvite(text: string): InviteResult {
   return other?.ok === true ? refuseTwo(first.value, other.value) : first;
 }
 
-/** How mails and shells mark a line that goes on. */
+/** The marks with which mail programs and shells continue a long line on the next one. */
 const lineBreaks = /[=\\]\r?\n[\s>|]*/g;
-/** Mails quote a line with these. */
+/** The marks that mail programs put before a quoted line. */
 const quoteMarks = /^[\s>|]+/gm;
 /** White space, and characters that take no room: programs put them where a long line may be broken. */
 const blanks = /[\s\u{ad}\u{200b}-\u{200d}\u{2060}\u{feff}]+/gu;
-/** Invites and tokens looked at in one text. */
+/** The most invites or tokens that are examined in one pasted text. */
 export const pastedMax = 16;
 
-/** Pasted text without what mails, chats and shells put into a long word. */
+/**
+ * Removes the line breaks, quote marks and blanks that mail programs, chats and shells put into a long word.
+ */
 export function compactPaste(text: string): string {
   return text.replace(lineBreaks, '').replace(quoteMarks, '').replace(blanks, '');
 }
@@ -156,8 +167,8 @@ function refuseTwo(first: Invite, second: Invite): InviteResult {
 }
 
 /**
- * Where an invite says to dial. Names first: they outlast IP addresses, and one that nobody knows costs a
- * moment.
+ * Returns the addresses that an invite says to dial. Host names come first, because they outlast IP
+ * addresses, and a name that does not resolve costs only a moment.
  */
 export function invitersOf({ inviters, names = [] }: Invite): readonly PeerTarget[] {
   return [...names, ...inviters];
@@ -192,7 +203,7 @@ function toJson(invite: Invite): JsonObject {
   };
 }
 
-/** The form alone. */
+/** Checks only the types of the fields. `check` examines their values. */
 function fromJson(json: JsonObject): Invite | null {
   const { inviters, names, leader_fp, leader_key, grove_id, recovery_key, leader_dials } = json;
   const where = invitersFromJson(inviters);
@@ -224,7 +235,7 @@ function invitersFromJson(list: Json | undefined): readonly PeerTarget[] | null 
   return read;
 }
 
-/** An invite as one word has an IP address: programs that know no names need one. */
+/** An encoded invite must have an IP address, because programs that do not know host names need one. */
 function checkWritten(invite: Invite): InviteResult {
   if (invite.inviters.length > 0) return check(invite);
   return refuse('bad_address', 'an invite has at least one IP address, beside any names');

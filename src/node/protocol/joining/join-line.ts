@@ -2,8 +2,9 @@
 import { type SignerList, signerLines } from '../signers/signer-list.ts';
 
 /**
- * The keys come first, so that the machine's first version finds them. `join`: how a node without the package
- * is started.
+ * Builds the command line. It trusts the signers' keys before it joins, so that they are in place when the
+ * machine's first version arrives. `join` is the command that joins, which differs for a node without the
+ * package.
  */
 export function joinLine(
   token: string,
@@ -13,8 +14,8 @@ export function joinLine(
   const keys = signerLines(signers)
     .map((line) => `"${line}"`)
     .join(' ');
-  // The token comes from the leader, and root's shell reads the line. A real token has none of these
-  // characters.
+  // Remove whatever a shell could interpret, because the token comes from the leader and root's shell runs
+  // the line. A real token has no such characters.
   const word = token.replace(/[^\w.:-]/g, '');
   return `${keys === '' ? '' : `sudo seedling-ctl apps trust ${keys} && `}${join} ${word}`;
 }

@@ -22,7 +22,7 @@ import type { JsonObject } from '../types.ts';
 /** The leader's answer as JSON text, and its signature over that text and the request's hash. */
 type SignedAnswer = { readonly answer: string; readonly signature: string };
 
-/** The lines between a member and its leader. The member chooses `id`. */
+/** The messages about an enrolment between a member and its leader. The member chooses `id`. */
 export type EnrolmentMessage = { readonly type: 'enrolment' } & (
   | { readonly step: 'offer'; readonly valid_ms: number }
   | { readonly step: 'request'; readonly id: number; readonly sealed: string }
@@ -41,8 +41,8 @@ const context = { info: utf8Bytes('bes.grove/enrol-seal/v1') };
 
 // g[impl enrolment.sealed]
 /**
- * `request`: the JSON text that the machine would send the leader directly. `ephemeral`: 32 fresh random
- * bytes.
+ * Signs the request and encrypts it for the leader. `request` is the JSON text that the machine would send to
+ * the leader directly, and `ephemeral` is 32 fresh random bytes.
  */
 export function sealEnrolment(
   request: string,
@@ -58,7 +58,10 @@ export function sealEnrolment(
 }
 
 // g[impl enrolment.sealed]
-/** The request, and the machine that signed it for this leader. Null for anything else. */
+/**
+ * Decrypts a request, and returns it with the machine that signed it. Returns null unless the request was
+ * sealed and signed for this leader.
+ */
 export function openEnrolment(
   text: string,
   leader: Verifying & Recipient,
@@ -88,7 +91,7 @@ export function isAnswerTo(
 }
 
 // g[impl enrolment.lines]
-/** Null when a field is not as it must be; `unknown` for a step of a later program. */
+/** Returns null for a malformed message, and `unknown` for a step that a newer release has added. */
 export function readEnrolment(value: JsonObject): EnrolmentMessage | 'unknown' | null {
   const { step, id, valid_ms, sealed, answer, signature, fingerprint } = value;
   const type = 'enrolment';

@@ -35,7 +35,7 @@ export interface TermsSigner extends GrantSigner {
   verify(signature: string, message: Uint8Array, publicKey: string): boolean;
 }
 
-/** Who leads after the change, and the fields about terms. Null: all stays as it is. */
+/** The leader and the fields about terms after the change, or null if nothing changes. */
 type SuccessionDraft = { readonly leader_fp: string; readonly succession: Succession } | null;
 type SuccessionResult = Result<SuccessionDraft, Refusal>;
 
@@ -140,8 +140,8 @@ function handOver(
 
 // g[impl terms.one-hand-over]
 /**
- * Both members would have rank 0. Each would lead by itself, and the smaller fingerprint would win whenever
- * the two met.
+ * Refuses a hand-over while another is pending. Both members would have rank 0 and would lead separately, and
+ * the one with the smaller fingerprint would win whenever the two met.
  */
 function refuseSecondHandOver(current: Payload, { leader_fp, recovery }: Standby): Refused {
   const label = shownMember(current, leader_fp);
@@ -191,7 +191,8 @@ function takeOver(
     const wrong = recoveryProblem(current, own, recovery, signer);
     if (wrong !== null) return wrong;
     // g[impl recovery.standbys]
-    // The key that is ended may have named them.
+    // Drop the standbys that another leader named, because that leader's key may be the stolen one that this
+    // recovery ends.
     const standby = current.leader_fp === own ? (current.standby ?? []) : [];
     return recover({ ...current, standby }, recovery, after ?? baseOf(current), signer);
   }
@@ -296,8 +297,8 @@ function grantFor(
 }
 
 /**
- * The leader's own chain. The founder's payloads need not name it, but those with standbys do: the next chain
- * begins with it.
+ * Returns the leader's chain of terms. The founder's payloads may leave the chain out, but those with
+ * standbys include it, because a standby's chain begins with it.
  */
 function chainOf({ terms }: Payload, { publicKey }: TermsSigner): Terms {
   return terms ?? [{ leader_key: publicKey }];
@@ -308,10 +309,14 @@ function recover(current: Payload, { number, grant }: Recovery, after: VersionId
   return begun(current, [{ recovery: number, leader_key: signer.publicKey, grant, after }], null, signer);
 }
 
-/** The payload that a new term or issue builds on. It reveals payloads that others published in parallel. */
+/**
+ * Identifies the payload that a new term or issue builds on. Members use it to notice payloads that another
+ * leader published in parallel.
+ */
 const baseOf = memoized((current: Payload): VersionId => {
   const json = toJson(current);
-  // This copies most bytes from the payload that was printed last.
+  // `printPayload` is the quick way to the canonical bytes, because it copies most of them from the payload
+  // that was printed last.
   rememberCanonical(json, printPayload(json));
   return { seq: current.seq, hash: digestPayload(json).hash };
 });
@@ -323,7 +328,7 @@ function candidateProblem(current: Payload, fingerprint: string): Refused | null
   return refusalOf('no-member', fingerprint);
 }
 
-/** The number a recovery has to have to end the present chain. */
+/** The lowest number with which a recovery ends the present chain of terms. */
 export function nextRecovery({ terms }: Succession): number {
   return (terms?.[0].recovery ?? -1) + 1;
 }

@@ -37,7 +37,10 @@ export function grantedTermChains(succession: Succession): readonly GrantedTermC
 }
 
 // g[impl removal.keys-that-lead]
-/** By fingerprint. `earlier`: grants of the terms before this payload's. */
+/**
+ * Returns each key that could take the grove, by fingerprint, with the reason why it could. `earlier` has the
+ * grants of the terms before this payload's.
+ */
 export function leadingRights(
   payload: Payload,
   earlier: readonly GrantedTermChain[],
@@ -45,7 +48,7 @@ export function leadingRights(
   const termChain = termChainOf(payload);
   const rights = new Map<string, LeadingRight>();
   for (const grant of earlier) {
-    // A grant in a full chain begins no valid term chain.
+    // A grant on a chain that is already full gives an invalid term chain, and so cannot win.
     const wins =
       parseTermChain(grant.termChain) !== null && compareTermChains(grant.termChain, termChain) > 0;
     if (wins) rights.set(grant.fingerprint, 'earlier-grant');

@@ -6,7 +6,7 @@ import { isHex } from '../encoding/hex.ts';
 
 const keyPrefix = 'grove-recovery:';
 
-/** `seed`: 64 hex digits. */
+/** `seed` is the key's secret, as 64 hex digits. */
 export function recoveryKeyFileText(seed: string): string {
   return [
     '# The recovery key of a grove. Whoever has it can make any member its leader, whatever happened to the one before:',
@@ -18,8 +18,8 @@ export function recoveryKeyFileText(seed: string): string {
 }
 
 /**
- * The seed in such a text; null when there is none. Typed from paper it may have capitals, and blanks between
- * its digits.
+ * Finds the seed in the text of a recovery key file, or returns null. A seed that was typed from paper may
+ * have capitals, and blanks between its digits.
  */
 export function seedInRecoveryKeyFile(text: string): string | null {
   const [, written = ''] = /grove-recovery:([0-9a-f\s-]*)/i.exec(text) ?? [];
@@ -31,8 +31,8 @@ export function seedInRecoveryKeyFile(text: string): string | null {
 export const recoveryKeyFileRule = `a recovery key is a word that begins with ${keyPrefix}`;
 
 /**
- * In the data directory of the node that made the key. The name has the grove in it, so that a node that
- * changes groves neither loses a key nor uses one twice.
+ * The name of the key's file in the data directory of the node that made the key. It includes the grove's id,
+ * so that a node that changes groves neither loses a key nor uses one twice.
  */
 export function recoveryKeyFileName(groveId: string): string {
   return `recovery-${groveId}.key`;

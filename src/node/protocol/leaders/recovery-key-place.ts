@@ -16,8 +16,9 @@ import { leaderAndStandbys } from '../payload/member-list.ts';
 import type { Json, Payload } from '../types.ts';
 
 /**
- * `unknown`: this node joined after the key was made, and has not learned where it is. A type and no
- * interface, so that it counts as JSON.
+ * Where the recovery key is: `out` if it has left the node that made it, or else on the node `keeper`. It is
+ * `unknown` if this node joined after the key was made, and has not learned where it is. This is a type,
+ * because an interface would not count as JSON.
  */
 export type RecoveryKeyPlace = 'out' | 'unknown' | { readonly keeper: string };
 
@@ -39,7 +40,10 @@ export function hasUsedRecoveryKey({ terms, standby = [] }: Payload): boolean {
 }
 
 // g[impl terms.key-place]
-/** The note after a report of `author`. `makers`: those that may have led when the key was made. */
+/**
+ * Updates this node's note of where the recovery key is with what a report of `author` said. `makers` are the
+ * nodes that may have led when the key was made.
+ */
 export function placeAfterReport(
   noted: RecoveryKeyPlace,
   said: RecoveryKeyPlace,
@@ -49,7 +53,7 @@ export function placeAfterReport(
   return noted !== 'out' && said === 'out' && [leader, noted.keeper].includes(author) ? said : noted;
 }
 
-/** The field `recovery_key` of a report. */
+/** Reads the field `recovery_key` of a report. */
 export function readRecoveryKeyPlace(value: Json | undefined): RecoveryKeyPlace {
   if (value === 'out') return value;
   return isFingerprint(value) ? { keeper: value } : 'unknown';

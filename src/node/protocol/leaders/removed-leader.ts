@@ -8,7 +8,10 @@ import type { Payload } from '../types.ts';
 
 /** Who may have made the recovery key, and so may have a copy. */
 export interface RecoveryKeyOrigin {
-  /** Fingerprints. Several when this node missed the payload that first named the key. */
+  /**
+   * The fingerprints of the leaders that may have made the key. There can be several if this node missed the
+   * payload that first named the key.
+   */
   readonly leaders: readonly string[];
   /** The possible maker that led the chain's first term, and so replaced no other leader. */
   readonly first: string | null;
@@ -24,8 +27,8 @@ export interface RemovedLeader {
    */
   readonly mayHaveRecoveryKey: boolean;
   /**
-   * It came by a recovery. That may be the operator's, on a member that a thief had removed, but no node can
-   * tell.
+   * The removed key took the grove by a recovery. The operator may have done that on a member that a thief
+   * had removed, but no node can tell.
    */
   readonly hasRecovered: boolean;
 }
@@ -51,7 +54,10 @@ interface RemovalMemory {
 }
 
 // g[impl removal.key-leads]
-/** The alarm after `next` has replaced `current`. */
+/**
+ * Returns the alarm about a removed leader that holds after `next` has replaced `current`, or null if there
+ * is none.
+ */
 export function removedLeaderAfter(
   current: Payload,
   next: Payload,
@@ -64,8 +70,8 @@ export function removedLeaderAfter(
     const removedAtSeq = memory.removedAtSeq(fingerprint);
     if (removedAtSeq === undefined) continue;
     const origin = memory.keyOrigin();
-    // The operator has the key that the first leader made. A recovery on that node is expected only if a
-    // standby had taken the grove from it.
+    // A recovery key that the first leader made belongs to the operator. A recovery on that same node is
+    // expected only if a standby had taken the grove from it.
     const isOperators = origin?.first === fingerprint && (!isRecovery || wasTakenFrom(fingerprint, current));
     const mayHaveRecoveryKey = origin === null || (origin.leaders.includes(fingerprint) && !isOperators);
     const label = next.members.find(({ fp }) => fp === fingerprint)?.label ?? null;
@@ -74,7 +80,7 @@ export function removedLeaderAfter(
   return null;
 }
 
-/** Rank 0 is a hand-over. */
+/** Whether this leader's successor took the grove over, and was not handed it. A hand-over has rank 0. */
 function wasTakenFrom(fingerprint: string, current: Payload): boolean {
   const successor = current.terms?.[chainOf(current).lastIndexOf(fingerprint) + 1];
   return successor !== undefined && 'rank' in successor && successor.rank > 0;
@@ -90,8 +96,8 @@ function hasEnded(
 }
 
 /**
- * The leaders of `next` that did not get the grove from the leader of `current`. That leader may have invited
- * a removed key again.
+ * Returns the leaders in the chain of `next` that did not get the grove from the leader of `current`. Those
+ * that did are no cause for alarm, because that leader may have invited a removed key again.
  */
 function usurpers(current: Payload, next: Payload): readonly string[] {
   const shared = sharedTerms(current, next);

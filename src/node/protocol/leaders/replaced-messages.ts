@@ -46,7 +46,10 @@ export function signVerdict(
   return { ...verdict, signature: signBytes(signatureDomains.replaced, bytesOf(groveId, verdict), signer) };
 }
 
-/** Only the leader may end a claim: the member that came back could otherwise silence it. */
+/**
+ * Whether the leader signed the verdict. Only the leader may end a claim about a replaced payload, because
+ * the member that replaced the payload could otherwise silence the claim.
+ */
 export function isVerdictOf(
   leaderKey: string,
   groveId: string,

@@ -106,7 +106,7 @@ function termsProblem(list: Json | undefined): ReturnType<typeof malformed> | nu
   return null;
 }
 
-/** The fields about terms alone. */
+/** Picks the fields about terms, and leaves out all others. */
 export function successionOf({ issue, after, standby, terms, recovery_key, now }: Succession): Succession {
   return {
     ...(issue === undefined ? {} : { issue }),
@@ -119,7 +119,8 @@ export function successionOf({ issue, after, standby, terms, recovery_key, now }
 }
 
 /**
- * What orders a payload before its number. The fields were read, and the last of its terms is the leader's.
+ * Returns the term chain, which counts before the version number when payloads are ordered. The fields must
+ * have been validated, and the last of the terms must be the leader's.
  */
 export function termChainOf({ issue = 1, terms }: Succession): string | undefined {
   if (terms === undefined)
@@ -172,8 +173,8 @@ export function branchedFrom(current: Succession, next: Succession): VersionId |
     return term.after ?? null;
   }
   if (isAcrossRecovery(current, next)) return null;
-  // Where `current` has a further term, that term names the issue on which it was granted. The same issue is
-  // no branch.
+  // If `current` has a further term, that term names the issue under which it was granted. `next` branches
+  // off only if its own issue is higher.
   const { issue = 1 } = (ours[next.terms?.length ?? 1] as NextTerm | undefined) ?? current;
   return (next.issue ?? 1) > issue ? (next.after ?? null) : null;
 }
@@ -186,7 +187,10 @@ function isSameTerm(left: Terms[number], right: Terms[number]): boolean {
   return left.leader_key === right.leader_key && left.grant === right.grant;
 }
 
-/** Whom a grove is known by: its founder, or after a recovery its recovery key. Both are fingerprints. */
+/**
+ * Returns the fingerprints that identify a grove: its founder's and its recovery key's. After a recovery only
+ * the recovery key's is left.
+ */
 export function beginnersOf(leaderFingerprint: string, succession: Succession): readonly string[] {
   const { founder, recoveryKey } = pinsOf(leaderFingerprint, succession);
   const key = recoveryKey === null ? [] : [fingerprintOfKey(recoveryKey)];
@@ -205,8 +209,8 @@ export function verifyTerms(groveId: string, terms: Terms, pins: TermsPins, veri
     if (pins.founder !== null && fingerprintOfKey(first.leader_key) !== pins.founder) return false;
   } else if (pins.founder !== null || pins.recoveryKey !== null) {
     // g[impl recovery.join-by-address]
-    // A node that joins by address pins neither. The leader that its operator named is in the chain, and
-    // vouches for the start.
+    // A node that joins by address has pinned neither key, and skips this check. The leader that its operator
+    // named is in the chain, and vouches for the chain's start.
     const { recovery, leader_key, grant } = first;
     const signed = recoveryBytes({ groveId, recovery, leaderFingerprint: fingerprintOfKey(leader_key) });
     if (pins.recoveryKey === null || grant === undefined || !verify(grant, signed, pins.recoveryKey))
@@ -224,7 +228,7 @@ export function verifyTerms(groveId: string, terms: Terms, pins: TermsPins, veri
   return true;
 }
 
-/** What a grant stands for: this member may follow this leader, on this chain only. */
+/** The statement that a grant signs: this member may succeed this leader, on this chain only. */
 interface Grant {
   readonly groveId: string;
   /** Hash of the granting leader's term, and so of all terms before it. */
@@ -240,7 +244,7 @@ interface RecoveryGrant {
   readonly leaderFingerprint: string;
 }
 
-/** What a signer needs to have. */
+/** The part of the signer port that signing a grant needs. */
 export type GrantSigner = Pick<PayloadSigner, 'sign'>;
 
 // g[impl terms.grant]
@@ -249,7 +253,7 @@ export function signGrant(grant: Grant, signer: GrantSigner): string {
 }
 
 // g[impl terms.recovery]
-/** Signed with the recovery key, which is on no node. */
+/** `signer` must hold the recovery key, and not a node's own key. */
 export function signRecovery(grant: RecoveryGrant, signer: GrantSigner): string {
   return signer.sign(recoveryBytes(grant));
 }
@@ -270,7 +274,7 @@ function termHash(term: Terms[number], on: string | null): string {
   return sha256Hex(canonicalBytes(on === null ? content : { ...content, on }));
 }
 
-/** The hash that grants of the last leader of a chain name. */
+/** Returns the hash of a chain of terms. The grants that the chain's last leader signs include this hash. */
 export function chainHash([first, ...others]: Terms): string {
   return others.reduce((on, term) => termHash(term, on), termHash(first, null));
 }

@@ -8,7 +8,10 @@ import { isParamKind } from '../payload/param-kinds.ts';
 import type { Payload, SecretEntry, Value } from '../types.ts';
 
 // g[impl recovery.unknown-parts]
-/** Drops kinds and fields that the typed view still has. With them the new leader could not publish. */
+/**
+ * Drops the unknown kinds and fields that remain in a parsed payload, because a new leader could not publish
+ * with them.
+ */
 export function withoutUnknownParts(payload: Payload): Payload {
   const params = payload.params.filter(({ kind }) => isParamKind(kind));
   const secrets = payload.secrets.map((entry): SecretEntry => {
@@ -30,8 +33,8 @@ export function withoutUnknownParts(payload: Payload): Payload {
 }
 
 /**
- * The payload without these members. The grove key is wrapped in the order of the members, so its list
- * shrinks too.
+ * Returns the payload without the members in `gone`. The wrapped copies of the grove key are listed in the
+ * order of the members, so those members' copies are removed too.
  */
 export function withoutListing(payload: Payload, gone: readonly string[]): Payload {
   const stays = payload.members.map(({ fp }) => !gone.includes(fp));

@@ -4,8 +4,8 @@ import type { Group, GroupEdit, Member, Place, Trial, Value } from '../types.ts'
 import { byPlace, type DraftLevels, inPlaceOrder, isSealed, mapTrials, usesLevels } from './places.ts';
 
 /**
- * The groups after the edits. Names that differ in letter case only are one group. An unchanged list stays
- * the same object.
+ * Returns the groups after the edits. Names that differ only in letter case mean the same group. An unchanged
+ * list stays the same object.
  */
 export function editedGroups(
   groups: readonly Group[] | undefined,
@@ -33,8 +33,8 @@ export function joining(fingerprint: string, groups: readonly string[] = []): re
 
 // g[impl levels.replacement]
 /**
- * Gives the groups and own values of replaced members to their successor, whose own values win. The successor
- * joins no trial.
+ * Gives the groups and own values of replaced members to their successor. Where the successor has a value of
+ * its own, that value wins. The successor does not join any trial.
  */
 export function passedOn(
   { groups, values, ...trials }: DraftLevels,
@@ -58,7 +58,10 @@ export function passedOn(
 }
 
 // g[impl levels.removal]
-/** Drops everything about fingerprints that are no members. The trial counts the members that it loses. */
+/**
+ * Drops the group memberships and values of nodes that are no longer members. A trial counts the members that
+ * it loses in `removed`.
+ */
 export function levelsOfMembers(levels: DraftLevels, members: readonly Member[]): DraftLevels {
   if (!usesLevels(levels)) return levels;
   const staying = new Set(members.map(({ fp }) => fp));

@@ -61,8 +61,8 @@ export function hasText(
 
 // g[impl levels.secret-readers]
 /**
- * Takes the keys from those who are no readers any more, and wraps them for new readers whose public keys are
- * known.
+ * Removes the wrapped keys of members that may no longer read a secret, and wraps the key for new readers
+ * whose public keys are known.
  */
 export function withReaders(payload: Payload, sealer: SecretSealer | undefined): Payload {
   const outdated = new Set<Value>(withOtherReaders(payload));
@@ -100,14 +100,16 @@ export function levelSecrets(payload: Payload): readonly SealedValue[] {
   return tried.length === 0 ? inForce : [...inForce, ...tried];
 }
 
-/** The grove's secrets, and then the `levelSecrets`. */
+/** Returns the grove's secrets, followed by those of groups, members and trials. */
 export function allSecrets(payload: Payload): readonly SealedValue[] {
   return [...secretsOf(payload), ...levelSecrets(payload)];
 }
 
 const sealedAmong = memoized((values: readonly Value[]) => values.filter(isSealed));
 
-/** The `levelSecrets` whose keys are not exactly those of their readers. */
+/**
+ * Returns the secrets of groups, members and trials whose wrapped keys do not match their readers exactly.
+ */
 const withOtherReaders = memoized((payload: Payload) => {
   const isUntried = trialsOf(payload).length === 0;
   const leaders = leaderAndStandbys(payload).join();
@@ -121,8 +123,8 @@ const withOtherReaders = memoized((payload: Payload) => {
 });
 
 /**
- * Outside trials, the readers of a member's own secret change only with the leaders. These are the leaders
- * under which it had all keys.
+ * Remembers under which leader and standbys a member's own secret had all its keys. Outside trials its
+ * readers change only when those do, so it need not be checked again until then.
  */
 const servedUnder = new WeakMap<SealedValue, string>();
 
@@ -164,8 +166,8 @@ export function awaitedKeys(payload: Payload): readonly { readonly fp: string; r
 }
 
 /**
- * The `levelSecrets` that have other readers than keys, each with the fingerprints of the readers without a
- * key.
+ * Returns the secrets of groups, members and trials whose wrapped keys do not match their readers, each with
+ * the fingerprints of the readers that lack a key.
  */
 export const unservedSecrets = memoized((payload: Payload) =>
   withOtherReaders(payload).map((secret) => ({
@@ -200,8 +202,8 @@ export function awaitsKey(payload: Payload, secret: SealedValue, fingerprint: st
 
 // g[impl levels.no-lower-level]
 /**
- * The text of a secret on any level, or why this node cannot have it, to end a sentence that begins with the
- * param.
+ * Decrypts a secret on any level. A refusal says why this node cannot open it, as the end of a sentence that
+ * begins with the param's name.
  */
 export function openValue(payload: Payload, secret: SealedValue, own: OwnKey): Result<string, string> {
   if (secret.for === undefined) return openSecret(payload, secret.name, own);
@@ -211,9 +213,9 @@ export function openValue(payload: Payload, secret: SealedValue, own: OwnKey): R
 
 // g[impl levels.carried]
 /**
- * The values of groups and members for a grove that replaces `from`; a trial stays behind. A secret that this
- * node cannot open keeps its place without any key, so that no member falls back to the value of a lower
- * level.
+ * Carries the values of groups and members over to a grove that replaces `from`. A trial is not carried over.
+ * A secret that this node cannot open keeps its place without any key, so that no member falls back to the
+ * value of a lower level.
  */
 export function* carryValuesInSteps(
   from: Payload,
@@ -233,7 +235,7 @@ export function* carryValuesInSteps(
     values.push(isSealed(value) ? sealedAgain(value) : value);
     if (isSealed(value)) yield 2;
   }
-  // Whoever has a lost leader's machine would have its keys too.
+  // Wrap no keys for a lost leader, because whoever has its machine could open them.
   const keyOf = (fp: string) => (lost.includes(fp) && fp !== leader_fp ? null : sealer.keyOf(fp));
   const next = withLevels(
     { ...from, grove_id: groveId, leader_fp, standby: [] },

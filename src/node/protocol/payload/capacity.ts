@@ -18,7 +18,10 @@ const kibibyte = 1_024;
 const mebibyte = 1_048_576;
 
 // g[impl capacity.field]
-/** Undefined also for a field that this program cannot read, which is an unknown part. */
+/**
+ * Reads a payload's capacity. Returns undefined if the field is absent, or if this program cannot read it,
+ * which makes it an unknown part.
+ */
 export function readCapacity({ capacity }: JsonObject): Capacity | undefined {
   if (!isObject(capacity)) return undefined;
   const { bytes, roster } = capacity;
@@ -29,7 +32,9 @@ export function capacityOf({ capacity }: Pick<Payload, 'capacity'>): number {
   return capacity?.bytes ?? payloadBytesLeaderMax;
 }
 
-/** The roster is signed when the draft is complete. */
+/**
+ * Sets a draft's capacity. The roster is left empty, because it is signed only when the draft is complete.
+ */
 export function withCapacity({ capacity: _earlier, ...payload }: Payload, bytes: number): Payload {
   return bytes === payloadBytesLeaderMax ? payload : { ...payload, capacity: { bytes, roster: '' } };
 }

@@ -27,14 +27,16 @@ import { allSecretNames } from '../secrets/readers-rule.ts';
 import type { Change, FileFacts, FileRecord, Payload, Place, TakenBack, Value } from '../types.ts';
 import { appOfParam, shortDigest } from './signed-app.ts';
 
-/** The undo of a table of sites takes back a value of each. */
+/** The limit is this high because undoing a table of sites takes back a value for each site. */
 const takenBackMax = 4_096;
 
 export const emptyFileRecord: FileRecord = { seq: 0, takenBack: [], deployed: [], joined: [], tabled: [] };
 
-/** The place of a member in a group. No param has such a name. */
+/**
+ * Represents a member's membership of a group as a place. Its name begins with `@`, so no param can have it.
+ */
 export const seatOf = (fingerprint: string, group: string): Place => ({ name: `@${fingerprint}`, on: group });
-/** Undefined for the place of a value. */
+/** Returns the member of a place that `seatOf` made, or undefined for the place of a value. */
 export const seatedMember = ({ name }: Place) => (name.startsWith('@') ? name.slice(1) : undefined);
 
 export const stateOfText = (text: string) => shortDigest(sha256Hex(utf8Bytes(text)));
@@ -47,7 +49,7 @@ export const versionOfSecret = (state: string) =>
   state.startsWith('#') ? Number(state.slice(1)) : undefined;
 export const takenBackKey = (one: TakenBack) => `${one.was} ${placeKey(one)}`;
 
-/** In the form of `TakenBack.was`, and as if the trials were promoted. */
+/** Returns the state of a place in the form of `TakenBack.was`, as if the trials were promoted. */
 export function stateAt(payload: Payload, place: Place): string {
   const member = seatedMember(place);
   if (member !== undefined) return groupsOf(payload, member).includes(place.on ?? '') ? '+' : '-';
@@ -73,7 +75,7 @@ const triedValues = memoized(
     ),
 );
 
-/** What a member or a group gets from the wider levels. */
+/** Returns the value that a member or a group inherits from the wider levels. */
 export function inheritedValue(payload: Payload, { name, on }: Place): Value | undefined {
   const levels = on === undefined ? [] : [...groupsOf(payload, on), undefined];
   return levels.map((level) => headingValue(payload, placeOf({ name, on: level }))).find(Boolean);
@@ -88,7 +90,7 @@ export function differsAt(before: Payload, after: Payload, place: Place): boolea
 /** One version, and the change that makes it. */
 export interface RecordStep {
   readonly change: Change;
-  /** The leader itself asks for the change, and no person. */
+  /** True if the leader itself asks for the change, and false if a person does. */
   readonly isOwn: boolean;
   readonly before: Payload;
   readonly after: Payload;
@@ -106,12 +108,13 @@ export function recordAfter(record: FileRecord, step: RecordStep): FileRecord {
     joined: joinedAfter(known.joined, step),
     tabled: tabledAfter(known.tabled, step),
   };
-  // A new leader's copy must outrank the note of each earlier leader.
+  // A new leader raises the record's number, so that its copy counts as newer than the record that any
+  // earlier leader has stored.
   const isInherited = before.leader_fp !== after.leader_fp && record.seq > 0;
   return hasSameEntries(record, next) && !isAhead && !isInherited ? record : { ...next, seq: after.seq };
 }
 
-/** The record stays the same object if the file says nothing new. */
+/** Updates the record with what a params file says. Returns the same object if the file says nothing new. */
 export function withFileFacts(record: FileRecord, facts: FileFacts): FileRecord {
   const [settled, named] = [new Set(facts.settled), new Set(facts.members)];
   const next = {
@@ -158,7 +161,7 @@ function hasSameEntries(old: FileRecord, next: FileRecord): boolean {
 }
 
 // g[impl taken-back.values] g[impl taken-back.no-secret]
-/** With what the version takes back, and without what it publishes again. */
+/** Adds the values that this version takes back to the list, and removes those that it publishes again. */
 function takenBackAfter(known: readonly TakenBack[], step: RecordStep): readonly TakenBack[] {
   const { change, before, after } = step;
   const replaced = [...byPlace(placesGoingBack(step)).values()]
@@ -177,7 +180,7 @@ function takenBackAfter(known: readonly TakenBack[], step: RecordStep): readonly
   const kept = known
     .flatMap((one) => {
       const [member, level] = [seatedMember(one), one.on ?? ''];
-      // The file may have either name of the group.
+      // Keep an entry under both names of a renamed group, because the params file may use either.
       if (level === renamed?.from) return [one, { ...one, on: renamed.to }];
       const successor = successorOf(member ?? level);
       if (successor === (member ?? level)) return one;
@@ -185,8 +188,8 @@ function takenBackAfter(known: readonly TakenBack[], step: RecordStep): readonly
       return { ...one, ...(member === undefined ? { on: successor } : seatOf(successor, level)) };
     })
     .filter((one) => !isBack(one));
-  // A password that was plain text by mistake may be a secret now, and its digest would let every member test
-  // guesses.
+  // Drop the digests of params that are secrets now. A password may have been plain text by mistake, and its
+  // digest would let every member test guesses.
   const secrets = new Set([
     ...allSecretNames(after),
     ...trialsOf(after).flatMap(({ set }) => set.filter(isSealed).map(({ name }) => name)),
@@ -210,13 +213,17 @@ function placesGoingBack({ change, isOwn, before }: RecordStep): readonly Place[
       .flatMap(({ name, members }) => members.map((fp) => seatOf(fp, name)));
     return [...set, ...secrets, ...unset, ...moved, ...dropped];
   }
-  // The leader's own abort may have a passing cause, and the next trial judges those values again.
+  // A trial that the leader aborts by itself is not recorded. The cause may be temporary, and the next trial
+  // judges those values again.
   if (change.kind !== 'trial' || change.step !== 'abort' || isOwn) return [];
   const { set = [], unset = [] } = trialsOf(before).find(({ id }) => id === change.id) ?? {};
   return [...set, ...unset];
 }
 
-/** Gives for a removed member the new holder of its label, if any. Any other level stands for itself. */
+/**
+ * Returns a function that maps a removed member to the new holder of its label, or to undefined if there is
+ * none. Any other level maps to itself.
+ */
 function successors({ before, after }: RecordStep): (level: string) => string | undefined {
   if (before.members === after.members) return (level) => level;
   const staying = new Set(after.members.map(({ fp }) => fp));
@@ -229,8 +236,9 @@ function successors({ before, after }: RecordStep): (level: string) => string | 
 }
 
 /**
- * Each version gets an equal share, and within it each param. The newest comes first. One entry is enough to
- * stop a file that still has a whole commit, so the undo of a large commit must not push out a single value.
+ * Keeps at most `max` entries. Each version gets an equal share, as does each param within a version, and
+ * newer entries come first. One entry is enough to stop a file that still has a whole commit, so the undo of
+ * a large commit must not push out the undo of a single value.
  */
 export function mostTelling(all: readonly TakenBack[], max: number): readonly TakenBack[] {
   if (all.length <= max) return all;
@@ -263,7 +271,10 @@ function deployedAfter(known: readonly string[], { change, before, after }: Reco
 }
 
 // g[impl taken-back.groups]
-/** A machine that has left a token's group is forgotten there. */
+/**
+ * Updates the list of machines that joined groups through a token. A machine that has left such a group is
+ * removed from the list.
+ */
 function joinedAfter(known: FileRecord['joined'], step: RecordStep): FileRecord['joined'] {
   const { change, before, after } = step;
   const newcomers = change.kind === 'enrol' ? change.newcomers : [];

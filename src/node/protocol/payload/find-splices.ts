@@ -24,15 +24,15 @@ type Bytes = Sides<Uint8Array> & { readonly views: Sides<DataView> };
 type Pair = Sides<Range>;
 
 /**
- * About what one more splice costs in a line. Searching a shorter range for unchanged bytes cannot save
- * anything.
+ * Roughly how many bytes one more splice adds to a line. Searching a shorter range for unchanged bytes cannot
+ * save anything.
  */
 const spliceBytes = 16;
 
 // g[impl payload.patch]
 /**
- * What turns the canonical bytes of `base` into those of `next`: a splice for each entry that changes, comes
- * or goes.
+ * Returns the splices that turn the canonical bytes of `base` into those of `next`, one for each entry that
+ * is changed, added or removed.
  */
 export function diffCanonical(
   base: Uint8Array,
@@ -66,8 +66,8 @@ function changesIn(bytes: Bytes, pair: Pair): readonly Pair[] {
 }
 
 /**
- * Walks the entries in the differing part once. An entry that goes where another one comes is paired with it,
- * since it was probably edited.
+ * Pairs the entries of the differing part in one pass. A removed entry is paired with an entry that is added
+ * in its position, since it was probably edited.
  */
 function pairEntries(bytes: Bytes, pair: Pair, differing: Pair): readonly Pair[] {
   const keyed = (side: keyof Pair) =>
@@ -145,8 +145,9 @@ function commonTail({ base: one, next: other }: Sides<DataView>, pair: Pair, byt
 }
 
 /**
- * Receivers take a bounded number of splices. Beyond it, only the longest unchanged stretches are left out of
- * the patch. Many changes that lie closer than a splice costs become one.
+ * Joins neighbouring changes, because receivers accept only a limited number of splices. Only the longest
+ * unchanged stretches stay out of the patch. Where there are many changes, those whose gap is shorter than
+ * the cost of a splice are joined too.
  */
 function joinNearest(changes: readonly Pair[], splicesMax: number): readonly Pair[] {
   const gaps = changes.map(({ base }, index) => ({

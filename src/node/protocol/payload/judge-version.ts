@@ -32,28 +32,37 @@ import { isLater, isSameTermChain, versionFrom } from './payload-order.ts';
 
 /** The payload this node holds and the leader it follows. While joining, seq is 0 and the hash is empty. */
 export interface Holding extends OurMembership {
-  /** The leader's public key, 64 hex digits; null until it was received. */
+  /** The leader's public key as 64 hex digits, or null until this node has received it. */
   readonly leaderKey: string | null;
-  /** The keys from which a valid chain of terms may start. Absent: only the founder's. */
+  /**
+   * The keys from which a valid chain of terms may start. If absent, the chain must start with the founder's
+   * key.
+   */
   readonly pins?: TermsPins;
   readonly version: VersionId;
-  /** Of the payload we hold; null while joining. */
+  /** The signature of the payload that this node holds, or null while it joins. */
   readonly signature: string | null;
 }
 
 export type CandidateVerdict =
-  /** An older payload than ours. The sender has an older payload, which is not an error. */
+  /** The payload is older than ours. The sender is behind, which is not an error. */
   | { readonly kind: 'stale'; readonly seq: number }
-  /** What we hold already. */
+  /** This node already holds the payload. */
   | { readonly kind: 'duplicate'; readonly seq: number }
-  /** Hash it, look the hash up among the refused ones, verify it with this key, then call `judgeVerified`. */
+  /**
+   * The caller must hash the payload, check that the hash is not among the refused ones, verify the signature
+   * with `leaderKey`, and then call `judgeVerified`.
+   */
   | { readonly kind: 'verify'; readonly seq: number; readonly leaderKey: string }
   | RefusedVerdict;
 
 interface RefusedVerdict {
   readonly kind: 'refuse';
   readonly reason: AbortReason;
-  /** For logs and operators; holds nothing a peer wrote but checked ids and numbers. */
+  /**
+   * An explanation for logs and operators. It quotes nothing from the peer except ids and numbers that were
+   * checked.
+   */
   readonly detail: string;
 }
 
@@ -61,7 +70,7 @@ export interface Judged {
   /** The number and hash of the payload. */
   readonly version: VersionId;
   readonly payload: Payload;
-  /** Applying it ends our membership. */
+  /** Applying the payload ends this node's membership. */
   readonly revokesUs: boolean;
 }
 
@@ -79,7 +88,7 @@ export type VerifiedVerdict =
    * A valid payload for a joining node that does not list the node: it is not invited yet, or was revoked.
    */
   | ({ readonly kind: 'not-listed' } & Judged)
-  /** While joining: older than what this node held of this grove before. */
+  /** A joining node got a payload that is older than one it held of this grove before. */
   | ({ readonly kind: 'below-floor'; readonly floorSeq: number } & Judged)
   | RefusedVerdict;
 
@@ -150,7 +159,8 @@ function strangerProblem(holding: Holding, { terms }: Succession, leader: Json |
 
 // g[impl payload.leader-key]
 /**
- * The key to verify with: the message's when it is the pinned leader's, else the one stored at first sight.
+ * Returns the key to verify the payload with. That is the key in the message if it matches the pinned leader,
+ * or the stored key if the message has none.
  */
 function leaderKeyOf(
   { leaderFingerprint, leaderKey }: Holding,
@@ -172,9 +182,9 @@ function leaderKeyOf(
 }
 
 interface VerifiedCandidate {
-  /** As it was parsed, unknown fields included. */
+  /** The payload as it was parsed, including unknown fields. */
   readonly payload: JsonObject;
-  /** From its digest. */
+  /** The hash from the payload's digest. */
   readonly hash: string;
   readonly canonicalBytes: number;
   readonly signatureValid: boolean;
@@ -184,25 +194,25 @@ export interface JudgeOptions {
   /** The receiver's wall clock, milliseconds since the epoch. */
   readonly now: number;
   /**
-   * Refuses payloads older than five minutes, and parks those dated further ahead. Default: the date never
-   * matters.
+   * Refuses payloads that are more than five minutes old, and parks those that are dated more than five
+   * minutes ahead. By default the date never matters.
    */
   readonly strictTimestampWindow?: boolean;
   /** The newest seq this node held of the grove it joins again; 0 when it held none. */
   readonly floorSeq?: number;
-  /** The terms it belonged to. */
+  /** The term chain of the version that `floorSeq` names. */
   readonly floorTermChain?: string | undefined;
-  /** The operator accepts less than that. */
+  /** The operator accepts a payload that is older than `floorSeq`. */
   readonly acceptRollback?: boolean;
   /** The operator accepted this payload despite its jump of the number. */
   readonly acceptJump?: boolean;
-  /** Default: the protocol's. */
+  /** By default, the protocol's own limits apply. */
   readonly limits?: PayloadLimits | undefined;
 }
 
 /**
- * Decides on a payload whose signature was checked. A leader is judged like any member: it adopts what its
- * key signed.
+ * Decides on a payload whose signature was checked. A leader judges like any member, and so adopts a newer
+ * payload that its own key has signed.
  */
 export function judgeVerified(
   holding: Holding,
@@ -242,7 +252,8 @@ function judgeSameSeq(holding: Holding, judged: Judged): VerifiedVerdict {
 
 // g[impl payload.future] g[impl payload.age]
 function judgeTime(payload: Payload, options: JudgeOptions, judged: Judged): VerifiedVerdict | null {
-  // Dates order nothing, and the payload may name the time server that would set this node's clock.
+  // By default the date is ignored. It does not order payloads, and the payload may name the time server that
+  // would correct this node's clock.
   if (options.strictTimestampWindow !== true) return null;
   const createdAt = parseTimestamp(payload.created_at) ?? 0;
   if (createdAt - options.now > futureToleranceMs)

@@ -15,7 +15,9 @@ const fingerprintsOf = memoized((members: Payload['members']) => {
   return latest;
 });
 
-/** Fingerprints of a payload's members, ascending; the same list each time. */
+/**
+ * Returns the fingerprints of a payload's members in ascending order. Repeated calls return the same array.
+ */
 export function memberFingerprints({ members }: Pick<Payload, 'members'>): readonly string[] {
   return fingerprintsOf(members);
 }
@@ -28,12 +30,12 @@ export function leaderAndStandbys({
   return [leader_fp, ...standby.map((next) => next.leader_fp)];
 }
 
-/** For a sentence: the member's label, or else the beginning of the fingerprint. */
+/** Names a member in a sentence, by its label or else by the beginning of its fingerprint. */
 export function shownMember({ members }: Pick<Payload, 'members'>, fingerprint: string): string {
   return members.find(({ fp }) => fp === fingerprint)?.label ?? shortFingerprint(fingerprint);
 }
 
-/** Those of one ascending list that another does not hold. */
+/** Returns the fingerprints of `before` that `after` lacks. Both lists must be in ascending order. */
 export function missingFrom(before: readonly string[], after: readonly string[]): readonly string[] {
   if (before === after) return [];
   const missing: string[] = [];

@@ -16,29 +16,33 @@ export function paramNameOf(written: string): string {
 }
 
 /**
- * The name that a params file, a definition or a template means. These keep a valid name in capitals, which
- * groves have. A text that cannot become a name stays too, so that its refusal quotes the file.
+ * Returns the name that a word in a params file, a definition or a template means. A valid name in capitals
+ * stays as it is, because existing groves have such names. A text that cannot become a name also stays, so
+ * that its refusal quotes the file.
  */
 export function nameInFile(written: string): string {
   return isName(written) || !isName(paramNameOf(written)) ? written : paramNameOf(written);
 }
 
 /**
- * A name that a person types is read as in a file. Blanks come from a misplaced quote, and `member.…` is
- * meant for the label.
+ * Reads a name that a person has typed in the same way as one in a file. A text with blanks is left alone,
+ * because they come from a misplaced quote. So is `member.…`, which is meant for the member's label.
  */
 export function typedName(typed: string): string {
   return /\s|^member\./.test(typed) ? typed : nameInFile(typed);
 }
 
-/** For a name that may be an app's: the prefix that lengthens a short name is meant for variables. */
+/**
+ * Like `typedName`, for a name that may be an app's. A name that is too short does not get the prefix `env-`,
+ * which is meant for variables.
+ */
 export function unprefixedName(typed: string): string {
   return typed.length > 2 ? typedName(typed) : typed;
 }
 
 /**
- * `apply` makes `port` of a .env file's `PORT`. So a program's name in capitals stands for both params, as
- * `maxItems` does for `max-items`.
+ * Returns each name of a program together with its other spelling. `apply` turns the `PORT` of a .env file
+ * into `port`, so a name in capitals stands for both params. Likewise `maxItems` also stands for `max-items`.
  */
 export function spellingsOfNames(names: readonly string[]): readonly string[] {
   const other = (name: string) =>

@@ -12,7 +12,7 @@ export const nameRule =
   '3 to 63 letters, digits and hyphens, beginning with a letter and not ending with a hyphen';
 
 // g[impl payload.names]
-/** Names of params and of apps. */
+/** Whether a text is a valid name for a param or an app. */
 export function isName(text: string): boolean;
 export function isName(value: unknown): value is string;
 export function isName(text: unknown): boolean {
@@ -20,7 +20,8 @@ export function isName(text: unknown): boolean {
 }
 
 /**
- * What an app param follows to get the label of its member. No param can have this name, because of the dot.
+ * The name that an app param follows to get the label of its member. No param can have this name, because of
+ * the dot.
  */
 export const memberLabelName = 'member.label';
 
@@ -40,7 +41,7 @@ export const invisibleCharacters =
 // g[impl payload.labels]
 /** What is wrong with a member's label, for a person; null when nothing is. */
 export function labelProblem(label: string): string | null {
-  // Code units first: a bound on the work, whatever the text.
+  // Check the number of code units first, so that a huge text is never split into characters.
   if (label.length > labelCharactersMax * 2 || [...label].length > labelCharactersMax) {
     return `is longer than ${labelCharactersMax} characters`;
   }

@@ -7,10 +7,10 @@ export const paramKinds: readonly ParamKind[] = ['text', 'multiline', 'email', '
 /** A param of the grove can also be the signed definition of an app. */
 export const groveParamKinds: readonly ParamKind[] = [...paramKinds, 'app'];
 
-/** Kinds of secrets. Their values are in a payload only encrypted. */
+/** The kinds of secrets. A payload holds their values only in encrypted form. */
 const secretKinds: readonly ParamKind[] = ['password', 'weak-password'];
 
-/** The pattern for names of param kinds, including kinds of newer protocol versions. */
+/** Whether a text has the form of a param kind, which includes the kinds of newer protocol versions. */
 export function isKindWord(text: string): boolean {
   return /^[a-z][a-z0-9-]{0,31}$/.test(text);
 }

@@ -8,7 +8,10 @@ import { readSignedApp } from './signed-app.ts';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: refusing them is the point
 const breaksText = /[\u{0}-\u{8}\u{b}-\u{1f}\u{7f}-\u{9f}]/u;
-/** One `@`, a domain of dotted labels, nothing that needs quoting: what mail programs agree on. */
+/**
+ * Accepts only addresses on which mail programs agree: one `@`, a domain of dotted labels, and nothing that
+ * needs quoting.
+ */
 const emailPattern =
   /^[A-Za-z0-9.!#$%&'*+/=?^_`{|}~-]{1,64}@[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?(?:\.[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?)*$/;
 const emailCharactersMax = 254;
@@ -27,20 +30,20 @@ export function plainValue(kind: string, value: string): string {
 }
 
 /**
- * The kind of a new param whose operator named none: text, app for a signed definition, or multiline for what
- * no single line can hold.
+ * Guesses the kind of a new param whose operator named none: `app` for a signed definition, `multiline` for a
+ * value that does not fit on one line, and otherwise `text`.
  */
 export function kindOfValue(value: string): ParamKind {
   if (readSignedApp(plainValue('app', value)).ok) return 'app';
   return breaksLine.test(plainValue('text', value)) ? 'multiline' : 'text';
 }
 
-/** Follows the refusal of a value or a template that is too large or binary. */
+/** The advice that ends the refusal of a value or a template that is too large or binary. */
 export const sourceAdvice = '. A signed app carries a large or binary file as a `source` in `render`';
 
 /**
- * Why `value` cannot be the value of a param of this kind, to end a sentence; null when it can. Never holds
- * the value.
+ * Says why `value` does not fit this kind of param, as the end of a sentence, or returns null if it fits. The
+ * text never quotes the value.
  */
 export function paramValueProblem(kind: ParamKind, value: string): string | null {
   if (exceedsBytes(value, paramValueBytesMax))
@@ -65,13 +68,13 @@ export function paramValueProblem(kind: ParamKind, value: string): string | null
 }
 
 function multilineProblem(value: string): string | null {
-  // A carriage return counts only as half of a line end.
+  // A carriage return is allowed only as part of CRLF.
   return breaksText.test(value.replace(/\r\n/g, '\n'))
     ? 'has a control character other than a tab or a line end'
     : null;
 }
 
-/** The empty value exempts a group or a member from an app. */
+/** The empty value is valid too, because it exempts a group or a member from an app. */
 function signedAppProblem(value: string): string | null {
   const read = readSignedApp(value);
   return value === '' || read.ok

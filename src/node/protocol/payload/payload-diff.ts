@@ -25,18 +25,21 @@ export interface PayloadDiff {
   /** New params and those whose value or kind changed. */
   readonly paramsSet: readonly ParamSet[];
   readonly paramsUnset: readonly ParamUnset[];
-  /** Secrets with a value that was set since. Secrets that were only sealed again are not listed. */
+  /** The secrets that were given a new value. Secrets that were only sealed again are not listed. */
   readonly secretsSet: readonly Secret[];
   readonly secretsUnset: readonly Secret[];
   /**
-   * Changes of groups, of their and the members' values, and of the trial. Absent when neither payload has
-   * any of these.
+   * The changes to groups, to the values of groups and members, and to the trial. Absent if neither payload
+   * has any of these.
    */
   readonly levels?: readonly HistoryChange[];
 }
 
 // g[impl payload.diff]
-/** Compares by fingerprint and by name; null stands for a grove that was not there. Each list ascends. */
+/**
+ * Compares members by fingerprint and params by name. `previous` is null for a grove's first payload. Each
+ * list of the result is in ascending order.
+ */
 export function diffPayloads(previous: Payload | null, next: Payload): PayloadDiff {
   // A payload that was drafted here or came as a patch shares an unchanged list.
   const hasSameMembers = previous?.members === next.members;
@@ -98,8 +101,8 @@ function diffSecrets(previous: Payload | null, next: Payload): Pick<PayloadDiff,
 }
 
 /**
- * The differences as a flat list; a new label of a member reads as its removal and addition, and a secret has
- * no values.
+ * Returns the differences as a flat list. A renamed member appears as a removal and an addition, and a secret
+ * appears without its values.
  */
 export function listChanges(diff: PayloadDiff): HistoryChange[] {
   return [

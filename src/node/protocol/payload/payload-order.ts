@@ -12,7 +12,7 @@ import { assert } from '../assert.ts';
 import { integerMax, termsMax } from '../limits.ts';
 import type { VersionId } from '../types.ts';
 
-/** One leader of the chain: the issue of its grants, and who followed it. */
+/** One leader of the chain, with the issue number of its grants and its successor. */
 export interface TermChainStep {
   readonly issue: number;
   readonly successor: { readonly rank: number; readonly fingerprint: string } | null;
@@ -26,8 +26,8 @@ export interface TermChain {
 }
 
 /**
- * A version from its parts. Null stands for an absent term chain, as in a column. Without a hash it serves
- * for `isLater`.
+ * Builds a version's id. A null `termChain`, as a database column has it, means that there is none. The hash
+ * may be left out if the id is only passed to `isLater`.
  */
 export function versionFrom(termChain: string | null | undefined, seq: number, hash = ''): VersionId {
   return termChain == null ? { seq, hash } : { seq, hash, termChain };
@@ -41,7 +41,7 @@ export function isLater(left: VersionId, right: VersionId): boolean {
   return byTerms === 0 ? left.seq > right.seq : byTerms > 0;
 }
 
-/** The same terms, maybe under different numbers. */
+/** Whether two versions belong to the same terms, whatever their numbers are. */
 export function isSameTermChain(left: VersionId, right: VersionId): boolean {
   return left.termChain === right.termChain || compareTermChains(left.termChain, right.termChain) === 0;
 }
@@ -95,10 +95,13 @@ const numberPattern = '(?:0|[1-9][0-9]{0,15})';
 const headPattern = new RegExp(`^(?:(${numberPattern})\\.([0-9a-f]{64}))?$`);
 const stepPattern = new RegExp(`^(${numberPattern})\\.(${numberPattern})\\.([0-9a-f]{64})$`);
 const lastPattern = new RegExp(`^${numberPattern}$`);
-/** Every number with its dots and slash, and a fingerprint. */
+/**
+ * The longest term chain. Its start and each of its terms take a fingerprint, and numbers with their
+ * separators.
+ */
 export const termChainCharactersMax = 64 + 18 + termsMax * (64 + 2 * 17 + 1);
 
-/** Reads a term chain, also one from a peer. Null when it is none. */
+/** Parses a term chain, which may come from a peer. Returns null if the text is not a valid one. */
 export function parseTermChain(text: string | undefined): TermChain | null {
   if (text === undefined) return foundersTermChain;
   if (text.length > termChainCharactersMax) return null;

@@ -15,8 +15,8 @@ export { diffCanonical } from './find-splices.ts';
 
 // g[impl payload.patch]
 /**
- * The patched bytes; null when the splices do not fit the base, overlap, or make more than a payload may
- * have.
+ * Applies the splices to `base`. Returns null if they do not fit the base, if they overlap, or if the result
+ * is too large for a payload.
  */
 export function applySplices(
   base: Uint8Array,
@@ -38,9 +38,9 @@ export function applySplices(
 type Base = { readonly canonical: Uint8Array; readonly payload: JsonObject };
 
 /**
- * The payload in patched bytes. Fields and entries of lists that no splice touches are those of the base, the
- * very objects, so that whoever judged or compared them before need not do it again. Null when what changed
- * is not canonical.
+ * Parses the payload in the patched bytes. Fields and list entries that no splice touches are the same
+ * objects as in the base, so that results cached for them stay valid. Returns null if a changed part is not
+ * canonical.
  */
 export function patchedPayload(
   base: Base,
@@ -57,7 +57,8 @@ export function patchedPayload(
     const from = start + shift;
     const first = next;
     for (let splice = splices[next]; splice !== undefined && splice[0] <= end; splice = splices[next]) {
-      // One that reaches beyond a field changes which fields there are.
+      // A splice that reaches beyond one field may change which fields there are, so the whole payload is
+      // parsed.
       if (splice[0] < start || splice[0] + splice[1] > end) return readCanonicalObject(patched, limits);
       shift += utf8Length(splice[2]) - splice[1];
       next += 1;
@@ -71,15 +72,15 @@ export function patchedPayload(
     previous = field[0];
     fields.push({ start: from, end: end + shift, name: previous });
   }
-  // Splices behind the last field.
+  // Splices that lie after the last field also need the whole payload to be parsed.
   if (next < splices.length) return readCanonicalObject(patched, limits);
   knownFields.set(patched, fields);
   return payload;
 }
 
 /**
- * Reads only the runs of entries that splices touch. `text` is the patched field with its name, from whose
- * start the splices count. Undefined when the field has to be read whole.
+ * Parses only the runs of list entries that splices touch. `text` is the patched field with its name, and the
+ * splices' offsets count from its start. Returns undefined if the field has to be parsed whole.
  */
 function patchedList(
   name: string,
@@ -144,7 +145,7 @@ const knownFields = new WeakMap<Uint8Array, readonly Field[]>();
 function fieldsOf({ canonical, payload }: Base): readonly Field[] {
   const known = knownFields.get(canonical);
   if (known !== undefined) return known;
-  // The canonical form has the fields in this order.
+  // The canonical form sorts fields by name, so the sorted names match the ranges.
   const names = Object.keys(payload).sort();
   const ranges = entriesOf(canonical, { start: 0, end: canonical.length });
   const fields = ranges.map((range, index) => ({ ...range, name: names[index] ?? '' }));

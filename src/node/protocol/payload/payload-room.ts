@@ -20,22 +20,26 @@ import { toJson } from './payload.ts';
 
 /** By how much a wrapped key in quotes is longer than the `null` that stands in its place. */
 const keyBytes = wrappedKeyCharacters + '""'.length - 'null'.length;
-/** One reader of a secret that has its own key, with the comma. */
+/** The bytes that one reader adds to a secret that has its own key, including the comma. */
 const readerBytes = '{"fp":"","key":""},'.length + 64 + wrappedKeyCharacters;
 const readerValues = 3;
-/** The line itself, its type, the signature and the leader's key. */
+/**
+ * The JSON values of a `version` line beside its payload: the line's own object, its type, the signature and
+ * the leader's key.
+ */
 const envelopeValues = 4;
 const warnedShare = 4 / 5;
-/** The grant of a next leader, the first term and the recovery key. */
+/** The bytes to reserve for the grant of a next leader, the first term and the recovery key. */
 const grantBytes = 512;
-/** A trial of the recipe that upgrades Grove. */
+/** The least room to reserve for a trial. It is enough for the recipe that upgrades Grove. */
 const trialBytesMin = 16_384;
 /**
- * The warning comes this share of the capacity before the reserve is touched, so that no enrolment skips it.
+ * The warning about low room comes when only this share of the capacity is left beside the reserve, so that
+ * no enrolment can skip the warning.
  */
 const noticeShare = 1 / 20;
 
-/** As `/grove/status` answers it. */
+/** The room in a payload, as `/grove/status` reports it. */
 export interface Room {
   /** Includes the wrapped keys that members do not have yet. */
   readonly bytes_used: number;
@@ -52,11 +56,11 @@ export interface Room {
 }
 
 export interface RoomUse extends Room {
-  /** What one more member takes, by the mean of the present ones. */
+  /** The bytes that one more member takes, on average. */
   readonly bytes_per_member: number;
   /** The room needed for a new standby, a hand-over and a trial of an app together. */
   readonly bytes_to_keep_free: number;
-  /** The largest first. They add up to `bytes_used`. */
+  /** The parts of the payload, largest first. They add up to `bytes_used`. */
   readonly parts: readonly RoomPart[];
   /** The ten params that take most, each with its values on all levels. */
   readonly largest_params: readonly RoomPart[];
@@ -95,8 +99,8 @@ export function roomOf(payload: Payload): Room {
 }
 
 /**
- * The room is low in a way that a higher capacity fixes. The bounds on members and params do not grow with
- * it.
+ * Whether the room is low in a way that a higher capacity would fix. The limits on members and params do not
+ * grow with the capacity.
  */
 export const isShortOfBytes = memoized((payload: Payload): boolean => {
   const { payloadBytesLeaderMax: bytesMax, jsonValuesMax } = limitsOf(payload.capacity?.bytes);
@@ -108,8 +112,9 @@ export const isShortOfBytes = memoized((payload: Payload): boolean => {
 });
 
 /**
- * What one more member adds: its entry, its key, its places in groups, its keys to their secrets, and its own
- * values. The mean leaves out the leader, and the keys that a standby has to every secret.
+ * Estimates what one more member adds to the payload: its entry, its key, its places in groups, its keys to
+ * their secrets, and its own values. The average leaves out the leader, and the keys that a standby has to
+ * every secret.
  */
 export function sizeOfMember(payload: Payload): JsonSize {
   const { members, groups = [], values = [], leader_fp } = payload;
@@ -135,8 +140,8 @@ export function sizeOfMember(payload: Payload): JsonSize {
 }
 
 /**
- * The room for a new standby, a hand-over and a trial of the largest app. A next leader gets a key to each
- * secret that has its own.
+ * Returns the room needed for a new standby, a hand-over and a trial of the largest app. Each next leader
+ * needs a wrapped key for every secret that has a key of its own.
  */
 export function reserveBytes(payload: Payload): number {
   const keyed = allSecrets(payload).filter((secret) => secret.for !== undefined);
@@ -171,9 +176,9 @@ export function countedValues(payload: Payload, json: Json = toJson(payload)): n
 
 // g[impl payload.keys-wait]
 /**
- * `next` without as many of its new wrapped keys as make up `excessBytes`. An earlier release filled groves
- * without counting keys, and there a key that does not fit must not block the change that it comes with.
- * Leaders and standbys get theirs.
+ * Drops enough of the newly wrapped keys from `next` to save `excessBytes`. An earlier release filled groves
+ * without counting these keys, and in such a grove a key that does not fit must not block the change that it
+ * comes with. The leader and the standbys always get their keys.
  */
 export function withoutExcessKeys(current: Payload, next: Payload, excessBytes: number): Payload {
   const [before, after] = [groveKeyOf(current), groveKeyOf(next)];
@@ -195,7 +200,7 @@ export function withoutExcessKeys(current: Payload, next: Payload, excessBytes: 
 }
 
 // g[impl capacity.shown]
-/** What takes the room in a payload, for `capacity`. */
+/** Lists what takes up the room in a payload, for the command `capacity`. */
 export function roomUseOf(payload: Payload): RoomUse {
   const room = roomOf(payload);
   const { members, groups, trial } = toJson(withAllTried(payload));

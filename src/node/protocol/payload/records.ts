@@ -3,14 +3,14 @@ import type { Json, JsonObject } from '../types.ts';
 
 export type ListRecord = JsonObject;
 
-/** Maps and lists inside each other, the record included. */
+/** How deeply objects and lists may be nested in a record, counting the record itself. */
 export const recordDepthMax = 8;
 
 const jsonToken = /"(?:[^"\\]|\\.)*"?|-?\d[\d.eE+-]*|[[\]{}]/g;
 
 /**
- * Null for any other line. A number that JavaScript would change, such as `1.10`, comes back as the text that
- * was written.
+ * Parses a line as a record, or returns null if it is not one. A number that JavaScript would change, such as
+ * `1.10`, comes back as the text that was written.
  */
 export function readRecord(line: string): ListRecord | null {
   if (!looksLikeRecord(line)) return null;
@@ -34,7 +34,7 @@ export function looksLikeRecord(line: string): boolean {
   return line.trimStart().startsWith('{');
 }
 
-/** Whether JSON writes this text for the number that it stands for. */
+/** Whether the text of a number stays exactly the same when it is parsed and printed again. */
 export function isExactNumber(text: string): boolean {
   return Number.isFinite(Number(text)) && String(Number(text)) === text;
 }

@@ -26,14 +26,18 @@ import { isName, labelProblem } from './names.ts';
 /** Requests of each kind in one payload. Beyond this number the oldest request is dropped. */
 export const retriesMax = 64;
 
-/** Without a later issue, `after` is only an upper bound of a version's number. This one bounds nothing. */
+/**
+ * The placeholder for `after` in a payload that has requests but no real `after`. Unless the issue was
+ * raised, `after` is only an upper bound on a version's number, and this number is too high to bound
+ * anything.
+ */
 const noBase: VersionId = { hash: '0'.repeat(64), seq: integerMax };
-/** The signed form has this in place of `noBase` beside marks of returns. */
+/** The placeholder that the signed form has instead of `noBase` when the payload has marks of returns. */
 const noBaseWithReturns: VersionId = { ...noBase, hash: 'f'.repeat(64) };
-/** The placeholder beside resumes. */
+/** The placeholder that the signed form has instead of `noBase` when the payload has requests to resume. */
 const noBaseWithResumes: VersionId = { ...noBase, hash: 'e'.repeat(64) };
 
-/** What stands inside `after` without being part of that version. */
+/** The fields that are stored inside `after` although they are not part of the version that it names. */
 const guestFields = ['retries', 'restarts', 'resumes', 'displaced', 'returns'];
 
 const requestKinds = ['retry', 'restart', 'resume'] as const;
@@ -45,9 +49,10 @@ export function requestKind({ restart, resume }: RetryScope): RequestKind {
 
 // g[impl retry.field] g[impl resume.field]
 /**
- * The field `after` of a payload with requests, a displaced trial or marks of returns. `noBase` is signed
- * only beside `retries`. Every release must print a stored version as it was signed: without an empty
- * `retries` beside neither restarts nor a displaced trial.
+ * Builds the field `after` of a payload that has requests, a displaced trial or marks of returns. Every
+ * release must print a stored version exactly as it was signed, so these rules cannot change: `noBase` is
+ * signed only beside a `retries` list, and beside returns or resumes an empty `retries` is left out unless
+ * there are restarts or a displaced trial.
  */
 export function afterWithRetries(
   requests: readonly Retry[],
@@ -83,8 +88,8 @@ export function afterWithoutRetries(after: VersionId): Pick<Succession, 'after'>
 
 // g[impl retry.field]
 /**
- * Undefined for a payload without requests. Null for a list that this program cannot read, which asks for
- * nothing.
+ * Reads a payload's requests, or returns undefined if it has none. Returns null if this program cannot read
+ * one of the lists, and the payload then requests nothing.
  */
 export function readRetries({ after }: JsonObject): readonly Retry[] | null | undefined {
   if (!isObject(after) || (after.retries === undefined && after.resumes === undefined)) return undefined;
@@ -136,7 +141,7 @@ function isRetry(entry: Json): entry is Retry {
 }
 
 // g[impl retry.kept]
-/** Adds a request, in place of the earlier ones that ask for a part of the same. */
+/** Adds a request, and drops the earlier requests that it covers. */
 export function withRetry(payload: Payload, retry: Retry): Payload {
   const others = (payload.retries ?? []).filter((earlier) => !covers(retry, earlier));
   const group = requestKind(retry) !== 'retry' && groupDigest(payload, retry.on);
@@ -145,7 +150,7 @@ export function withRetry(payload: Payload, retry: Retry): Payload {
   return { ...payload, retries: requestKinds.flatMap(newest) };
 }
 
-/** Undefined when `on` is no group. */
+/** Returns a short digest of the members of the group `on`, or undefined if `on` is not a group. */
 export function groupDigest({ groups }: Payload, on: string | undefined): string | undefined {
   const members = groups?.find(({ name }) => name === on)?.members;
   return members && sha256Hex(utf8Bytes(members.join())).slice(0, 8);
@@ -179,8 +184,8 @@ export function retryId({ seq, at }: Retry): string {
 
 // g[impl retry.scope]
 /**
- * Tells the members that a request is for. A request for a param is for those that get its value from the
- * level `on`.
+ * Returns a function that tells whether a request is meant for a member. A request for a param is meant for
+ * the members that get its value from the level `on`.
  */
 export function askedBy({ on, param }: RetryScope, payload: Payload): (fingerprint: string) => boolean {
   if (param === undefined) {
@@ -194,7 +199,7 @@ export function askedBy({ on, param }: RetryScope, payload: Payload): (fingerpri
   };
 }
 
-/** What a request asks for, as it follows "retry": `shop on clinic-7`, `all apps on north`. */
+/** Describes a request in words that follow "retry", such as `shop on clinic-7` or `all apps on north`. */
 export function describeRetry({ app, on, param }: RetryScope, { members }: Pick<Payload, 'members'>): string {
   const what = param === undefined ? (app ?? 'all apps') : `the value of ${param}`;
   return on === undefined ? what : `${what} on ${members.find(({ fp }) => fp === on)?.label ?? on}`;

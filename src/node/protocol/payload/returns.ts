@@ -1,7 +1,7 @@
 /**
- * The marks of returns to earlier releases. A member that skipped a release cannot tell by itself that the
- * release is older than its data. Like the requests of `retries.ts`, the marks stand inside `after` in the
- * signed form.
+ * The marks that record an app's return to an earlier release. A member that skipped a release cannot tell by
+ * itself that the release it gets is older than its data. Like the requests of `retries.ts`, the marks are
+ * stored inside `after` in the signed form.
  */
 import { isObject } from '../encoding/strict-json.ts';
 import { appValues, definitionIn } from '../levels/assigned-apps.ts';
@@ -13,7 +13,10 @@ const returnsMax = 64;
 const leftMax = 32;
 
 // g[impl apps.return-mark]
-/** A mark that this program cannot read excuses nothing. */
+/**
+ * Reads a payload's marks of returns. A mark that this program cannot read is dropped, and so permits no
+ * return.
+ */
 export function readReturns({ after }: JsonObject): Pick<Payload, 'returns'> {
   const listed: readonly Json[] = isObject(after) && Array.isArray(after.returns) ? after.returns : [];
   const returns = listed

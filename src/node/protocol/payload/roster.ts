@@ -41,7 +41,10 @@ export function signRoster(payload: Payload, signer: Pick<PayloadSigner, 'sign'>
   return signBytes(signatureDomains.roster, utf8Bytes(reprint(rosterOf(payload))), signer);
 }
 
-/** The line without its newline; null at the default capacity. */
+/**
+ * Encodes the `roster` line without its newline. Returns null at the default capacity, where no roster is
+ * needed.
+ */
 export function encodeRoster(payload: Payload, leader_key: string): Uint8Array | null {
   const signature = payload.capacity?.roster;
   if (signature === undefined) return null;
@@ -56,8 +59,8 @@ export function readRoster({ roster, signature, leader_key }: JsonObject): Roste
 
 // g[impl capacity.roster]
 /**
- * The capacity that a leader has signed. Undefined unless the sender is a member, in `current` or in a later
- * roster.
+ * Returns the capacity in a roster if a leader has signed it, and if the sender is a member according to
+ * `current` or to a roster that is newer than `current`. Otherwise it returns undefined.
  */
 export function provenCapacity(
   { roster, signature, leader_key }: RosterMessage,
@@ -69,7 +72,8 @@ export function provenCapacity(
   const succession = readSuccession(roster);
   if (grove_id !== current.grove_id || !isCapacity(capacity) || !isCount(seq) || !succession.ok)
     return undefined;
-  // After a recovery this also rules out every chain of terms that does not begin with the recovery key.
+  // After a recovery, this comparison also rules out every chain of terms that does not begin with the
+  // recovery key.
   const isAhead = isLater(versionOf(succession.value, seq, ''), versionOf(current, current.seq, ''));
   const isNewMember = isAhead && Array.isArray(members) && members.includes(fingerprint);
   if (!isNewMember && !isListed(memberFingerprints(current), fingerprint)) return undefined;

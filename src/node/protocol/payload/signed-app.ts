@@ -14,7 +14,10 @@ import { sshFingerprint, sshStrings } from '../signers/ssh-key.ts';
 import type { Result } from '../types.ts';
 import { isName } from './names.ts';
 
-/** Keeps a signature that was made for git or for a file from counting for an app. */
+/**
+ * The namespace of the SSH signature. It keeps a signature that was made for git or for a file from being
+ * valid for an app.
+ */
 export const signedAppNamespace = 'grove-app';
 
 const appParamPrefix = 'app-';
@@ -31,7 +34,7 @@ const shortDigestCharacters = 12;
 export interface SignedApp {
   /** The signed bytes: a definition in YAML, with its last line end. */
   readonly text: string;
-  /** As `ssh-keygen -Y sign` writes it. */
+  /** The signature, as `ssh-keygen -Y sign` writes it. */
   readonly signature: string;
   /** SHA-256 of `text` in hex. The signature is not hashed, so signing again keeps the digest. */
   readonly digest: string;
@@ -39,7 +42,10 @@ export interface SignedApp {
   readonly signer: string;
 }
 
-/** The reason of a refusal ends a sentence that begins with the name of the param or file. */
+/**
+ * Splits a signed app into its text and its signature. The reason of a refusal is worded to end a sentence
+ * that begins with the name of the param or file.
+ */
 export function readSignedApp(value: string, wanted = signedAppNamespace): Result<SignedApp, string> {
   const start = value.indexOf(`\n${signatureBegin}`) + 1;
   if (start === 0) return { ok: false, reason: 'has no signature' };
@@ -48,7 +54,7 @@ export function readSignedApp(value: string, wanted = signedAppNamespace): Resul
   const [key, namespace] = sshStrings(bytes?.subarray(signatureHeadBytes) ?? new Uint8Array(), 2);
   if (signature === undefined || key === undefined || namespace === undefined)
     return { ok: false, reason: 'has a damaged signature' };
-  // `ssh-keygen` ignores such text, and a reader would take it for a signed part.
+  // Refuse text after the signature. `ssh-keygen` ignores it, but a person would assume that it is signed.
   if (start + signature.length < value.length) return { ok: false, reason: 'has text after its signature' };
   if (new TextDecoder().decode(namespace) !== wanted)
     return { ok: false, reason: `is signed in another namespace than ${wanted}` };
@@ -75,13 +81,14 @@ export function appLine(param: string, file = `${appOfParam(param) ?? param}.yam
   return `${param}: {kind: app, file: ${/^[\w./-]+$/.test(file) ? file : JSON.stringify(file)}}`;
 }
 
-/** A digest as lists show it. */
+/** Shortens a digest for display in lists. */
 export function shortDigest(digest: string): string {
   return digest.slice(0, shortDigestCharacters);
 }
 
 /**
- * A value as lists show it. Of an app, the digest and the beginning of the signer stand in place of the text.
+ * Returns a value as lists show it. An app is shown by its digest and the beginning of its signer, in place
+ * of its text.
  */
 export function listedValue({ kind, value }: { readonly kind: string; readonly value: string }): string {
   if (kind !== 'app') return value;
@@ -91,8 +98,8 @@ export function listedValue({ kind, value }: { readonly kind: string; readonly v
 }
 
 /**
- * A value as differences show it. One line replaces a signature, whose lines all change with any change of
- * the text.
+ * Returns a value as diffs show it. An app's signature is replaced by one line, because all of its lines
+ * change with any change of the text.
  */
 export function comparedValue(value: string): string {
   const read = readSignedApp(value);

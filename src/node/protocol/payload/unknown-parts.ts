@@ -42,7 +42,7 @@ const entryFields = {
 
 const secretFields = ['name', 'kind', 'seq', 'value', 'for', 'keys'];
 
-/** Parts that one message names. */
+/** The most unknown parts that one message names. */
 const namedMax = 5;
 const partCharactersMax = 64;
 
@@ -67,14 +67,14 @@ export const unknownParts = memoized((payload: JsonObject): readonly string[] =>
   return [...parts].map((part) => printable(part, partCharactersMax));
 });
 
-/** The parts as the end of a sentence, at most five of them by name. */
+/** Lists the unknown parts for the end of a sentence, naming at most five of them. */
 export function describeUnknownParts(parts: readonly string[]): string {
   return fewOf(parts, namedMax);
 }
 
 /**
- * A patched payload shares its unchanged lists with the previous one, so a new value costs no walk over all
- * members.
+ * Returns the unknown parts of one list, cached by the list. A patched payload shares its unchanged lists
+ * with the previous one, so a new value does not cost a walk over all members.
  */
 function unknownOfList(list: string, entries: readonly Json[], fields: readonly string[]): Set<string> {
   return getOrInsert(listedOfLists, entries, () => {

@@ -1,25 +1,25 @@
 /**
- * Every guard: a refusal that an operator may lift with `--accept CODE`, because only a person can know
- * whether its risk is meant. The code that finds one passes only facts, to `guarded`. Codes are stable, and
- * docs/reference/guards.md has a row for each.
+ * The table of all guards. A guard is a refusal that an operator may lift with `--accept CODE`, because only
+ * a person can know whether the risk is intended. Code that finds a guard's condition passes only the facts
+ * to `guarded`. The codes are stable, and docs/reference/guards.md has a row for each.
  */
 import type { ErrorCode } from '../types.ts';
 import { run, say, step, type Wording } from './wording.ts';
 
 export interface GuardEntry {
-  /** What stands in the way, and the safe way on. */
+  /** Says what blocks the request, and how to go on safely. */
   readonly words: (facts: never) => Wording;
-  /** Ends a sentence that begins "With `--accept CODE`,". */
+  /** The risk of lifting the guard, worded to end a sentence that begins "With `--accept CODE`,". */
   readonly risk: string;
   /** The label of the page's button that accepts the guard. */
   readonly button: string;
-  /** Default: `requirements_invalid`. */
+  /** The refusal's error code, which is `requirements_invalid` by default. */
   readonly error?: ErrorCode;
   /** A dry run succeeds, and names the guard in a note. */
   readonly isNoteInPreview?: true;
 }
 
-/** For a guard whose finder has the sentences already. */
+/** Makes the entry of a guard whose message is written by the code that finds it. */
 function ofLines(risk: string, button: string) {
   return {
     words: ({ lines }: { lines: Wording | string }) => say`${lines}`,
@@ -36,7 +36,8 @@ export const guardTable = {
       say`${failures}. ${remedy ?? 'Try it again with --try-on'}`,
     risk: 'members get it without a trial, and it may fail on all of them',
     button: 'Publish the failed value',
-    // A job previews its file without `--try-on` before it tries the file.
+    // This must not fail a dry run, because a job previews its file without `--try-on` before it tries the
+    // file.
     isNoteInPreview: true,
   },
   'kept-data': {

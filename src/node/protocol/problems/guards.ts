@@ -18,12 +18,12 @@ export interface Accepting {
   readonly accept?: readonly string[] | undefined;
 }
 
-// A type and no interface, so that it counts as JSON.
+// This is a type, because an interface would not count as JSON.
 /** One entry of a refusal's `details.guards`. */
 export type ShownGuard = {
   readonly code: string;
   readonly message: string;
-  /** The commands of `message`. */
+  /** The commands that `message` mentions, as data. */
   readonly actions: readonly Action[];
   readonly risk: string;
   readonly button: string;
@@ -58,8 +58,8 @@ export function guarded<Code extends GuardCode>(
 
 // i[impl guards.listed] i[impl guards.accept]
 /**
- * One refusal with a line for each guard that is not accepted; null without any. A refusal that is no guard
- * cannot be lifted, and wins.
+ * Joins the guards that the request has not accepted into one refusal with a line for each, or returns null
+ * if none is left. A refusal that is not a guard cannot be lifted, and is returned in their place.
  */
 export function unacceptedGuards(accepting: Accepting, objections: Objections): Refused | null {
   const refusals = objections.flatMap((objection) => objection?.reason ?? []);
@@ -84,7 +84,7 @@ export function withLead(lead: string, { reason }: Refused): Refused {
   return refuse(reason.code, lead + reason.message, { ...reason.details, guards });
 }
 
-/** Empty for a refusal that no option lifts. */
+/** Returns the guards of a refusal. The list is empty for a refusal that no option lifts. */
 export function guardsOf({ details }: Pick<Refusal, 'details'>): readonly ShownGuard[] {
   return (details?.guards ?? []) as readonly ShownGuard[];
 }
@@ -99,7 +99,10 @@ export function guardSentence({ code, message, actions, risk }: ShownGuard): Wor
   return say`${{ text: message, actions }}${/[.?]$/.test(message) ? '' : '.'} With \`--accept ${code}\`, ${risk}`;
 }
 
-/** Lists of the same name, such as `outdated`, are united. Of other fields the first counts. */
+/**
+ * Merges the details of several refusals. Lists with the same name, such as `outdated`, are united. For any
+ * other field the first value is kept.
+ */
 function joinedDetails(refusals: readonly Refusal[]): JsonObject {
   const joined: { [key: string]: Json } = {};
   for (const [name, value] of refusals.flatMap(({ details = {} }) => Object.entries(details))) {

@@ -1,9 +1,9 @@
 /**
- * Every problem and every advice that a node can have: its severity, its words and its next steps. The code
- * that finds one passes only facts, to `problemOf`. Codes are stable, and docs/operating/problems.md has a
- * row for each problem.
+ * The table of all problems and advice that a node can have, each with its severity, its words and its next
+ * steps. Code that finds a problem passes only the facts to `problemOf`. The codes are stable, and
+ * docs/operating/problems.md has a row for each problem.
  *
- * The order counts where a member reports several problems: the leader shows the first.
+ * The order matters, because the leader shows the first of the problems that a member reports.
  */
 
 import { fewOf } from '../encoding/few-of.ts';
@@ -61,11 +61,11 @@ export interface ProblemEntry {
   /** The leader's text for a member that reports only the problem's code. */
   readonly ofMember?: (member: Machine) => MemberReason;
   /**
-   * The message of the leader's own problem while these members report the code. With it, a problem of a
-   * daemon's actor is reported.
+   * The message of the problem that the leader itself has while these members report the code. A problem that
+   * one of the daemon's actors finds is put into the member's report only if its entry has this field.
    */
   readonly ofMembers?: (members: string) => Wording;
-  /** What is said of a member whose report names the app. */
+  /** The leader's text for a member whose report names the app that has the problem. */
   readonly ofApp?: (app: ReportedApp, member: Machine) => MemberReason;
 }
 
@@ -79,7 +79,7 @@ export type TextForm = 'state' | 'verb' | 'deed' | 'app';
 export interface MemberReason {
   readonly reason: string;
   readonly next: Wording | null;
-  /** Of the reason of an app. Default: `app`. */
+  /** The form of `reason` when it is about an app. The default is `app`. */
   readonly form?: TextForm;
 }
 
@@ -96,9 +96,9 @@ export interface ReportedApp {
   /** The params concerned, as a list in words. */
   readonly names: string;
   readonly count: number;
-  /** "on_change exited with 3". */
+  /** How the app failed, such as "on_change exited with 3". */
   readonly failure: string | null;
-  /** To follow the word "window": its name, and when it opens. */
+  /** The name of the app's window and when it opens, worded to follow the word "window". */
   readonly window: string;
   readonly fetch: FetchProgress;
 }
@@ -106,7 +106,7 @@ export interface ReportedApp {
 type AppFailure = { readonly app: string; readonly error: string };
 type Following = { readonly app: string; readonly appParam: string };
 
-/** Names of one kind in a message. */
+/** The most names of one kind that a message lists. */
 const namedMax = 10;
 const emptyDefault = 'An app param that needs no value gets default_value: "" in its definition';
 const windowExamples = 'hours such as "Mon-Fri 19:00-06:00", or "always"';
@@ -401,7 +401,7 @@ export const problemTable = {
       misfit: string,
       isUnreadableSecret: boolean,
     ) => {
-      // The misfit of a secret that this node cannot read ends with advice of its own.
+      // For a secret that this node cannot read, `misfit` already ends with advice of its own.
       const other =
         groveParam === memberLabelName ? 'Rename this member on the leader' : 'Publish another value';
       const remedy = isUnreadableSecret ? 'If the app can do without it,' : `${other}, or`;
@@ -419,7 +419,7 @@ export const problemTable = {
   },
   'config-refused': {
     gravity: 'warning',
-    // The refusal is a trouble of the node's report too.
+    // The notifier already learns of the refusal as a trouble in the node's report.
     notify: 'never',
     title: 'A program refuses its values',
     words: (config: RefusingConfig, reason: string) =>
@@ -458,7 +458,8 @@ export const problemTable = {
     ) => {
       const { name, othersHaveIt, isSecret, only } = facts;
       const missing = `${name}, which ${othersHaveIt ? 'only other members have' : 'the grove does not have'}`;
-      // A value for the grove would start every new site with it, and not with the site's own.
+      // Advise setting the value on the member. A value for the whole grove would start every new site with
+      // that value instead of its own.
       const on = only === undefined ? 'MEMBER' : { fingerprint: only.fp, label: only.label };
       const set = step('grove param set', name, ...(isSecret ? secretArguments : ['VALUE']), '--on', on);
       const other = othersHaveIt
@@ -714,7 +715,7 @@ export const problemTable = {
       const steps = hasRecoveryKey
         ? run(recover)
         : say`${run(step('grove recovery-key create', 'FILE'))} and then ${recover}`;
-      // By fingerprint, because a new member may have taken over the label.
+      // The command names the key by its fingerprint, because a new member may have taken over the label.
       return say`${name} was revoked, but its key can still take the grove ${right}. Only a recovery ends that: ${steps} here. If the machine is destroyed, ${run(step('grove revoke', short, '--destroyed'))}`;
     },
   },
@@ -1127,7 +1128,7 @@ function setSecret(...options: readonly string[]): Wording {
   return step('grove param set', 'NAME', ...secretArguments, ...options);
 }
 
-/** A full report may have had no room for the names. */
+/** Names the refused values. `names` may be empty, because a full report may have had no room for them. */
 function refusedText(names: string): string {
   if (names === memberLabelName) return "the member's label";
   return names === '' ? 'a value' : `the value of ${names}`;

@@ -14,16 +14,13 @@ export type ProblemCode = Exclude<keyof Table, AdviceCode>;
 
 export type Described<Code> = {
   readonly code: Code;
-  /** In plain words, with the next steps. */
+  /** The problem in plain words, with the next steps. */
   readonly message: string;
   readonly gravity?: Severity;
   readonly title?: string;
-  /** The commands of `message`. */
+  /** The commands that `message` mentions, as data. */
   readonly actions?: readonly Action[];
-  /**
-   * The members that have the problem, where this node has found it out and their own reports need not name
-   * it.
-   */
+  /** The members that have the problem, if this node found it out and their own reports may not name it. */
   readonly fingerprints?: readonly string[];
 };
 
@@ -38,7 +35,7 @@ export function problemOf<Code extends keyof Table>(code: Code, ...facts: Facts[
 
 const entries: { readonly [code: string]: ProblemEntry } = problemTable;
 
-/** Undefined for a code of a newer program. */
+/** Looks up a problem's entry. Returns undefined for a code that only a newer release knows. */
 export function problemEntry(code: string): ProblemEntry | undefined {
   return Object.hasOwn(entries, code) ? entries[code] : undefined;
 }
@@ -59,7 +56,9 @@ export function problemsOfMembers(
   });
 }
 
-/** The words for the most important of a member's problems that lead to this state. */
+/**
+ * Returns the `ofMember` text of the most important problem among `codes` that puts a member into this state.
+ */
 export function reportedWords(
   state: ProblemEntry['memberIs'],
   codes: readonly string[],

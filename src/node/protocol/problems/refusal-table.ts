@@ -1,5 +1,6 @@
 /**
- * The refusals that several parts of a node give. The code that finds one passes only facts, to `refusalOf`.
+ * The refusals that several parts of a node share. Code that refuses a request passes only the facts to
+ * `refusalOf`.
  */
 import { printable } from '../encoding/printable.ts';
 import type { Refusal } from '../types.ts';

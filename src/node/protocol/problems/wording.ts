@@ -11,8 +11,8 @@
  */
 import { shortFingerprint } from '../crypto/keys.ts';
 
-// A type and no interface, so that it counts as JSON.
-/** One next step. */
+// This is a type, because an interface would not count as JSON.
+/** A command that the operator can run as a next step. */
 export type Action = {
   /** The whole command line. A word in capitals, such as FILE, is for the operator to fill in. */
   readonly run: string;
@@ -25,8 +25,8 @@ export type Action = {
   readonly on: 'here' | 'leader' | 'member';
   readonly fingerprint?: string;
   /**
-   * The place of this step in the sentence, in UTF-16 units, for a client that shows a button there. Absent
-   * if it has none.
+   * The position of this step in the sentence, in UTF-16 units, for a client that shows a button there.
+   * Absent if the sentence does not quote the step.
    */
   readonly span?: { readonly from: number; readonly to: number };
 };
@@ -38,7 +38,7 @@ export interface Wording {
 
 type Part = Wording | string | number;
 
-/** The tag of a template whose parts are text, numbers, steps and other wordings. */
+/** A template tag that joins text, numbers, steps and other wordings into one wording. */
 export function say(texts: TemplateStringsArray, ...parts: readonly Part[]): Wording {
   const all: Part[] = [];
   for (const [index, text] of texts.entries()) all.push(text, parts[index] ?? '');
@@ -107,7 +107,9 @@ export function shellWord(text: string): string {
   return /^[\w./:=+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
-/** A label as one word of a shell. `otherwise` stands for a label that quotes would not make safe. */
+/**
+ * Writes a label as one word for a shell. Returns `otherwise` for a label that quotes would not make safe.
+ */
 export function labelWord(label: string, otherwise = 'LABEL'): string {
   if (/^[\p{L}\p{N}][\p{L}\p{M}\p{N}._-]*$/u.test(label)) return label;
   return /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._ ,:'()/&#-]*$/u.test(label) ? `"${label}"` : otherwise;
@@ -124,12 +126,12 @@ function quoted(line: string, { run, command, args, on }: Action): Wording {
   return { text, actions: [{ run, command, args, on, span: { from: 0, to: text.length } }] };
 }
 
-/** All of these words belong to their step, so a button takes the place of them all. */
+/** Extends a step over the whole text, so that a button replaces all of the words. */
 export function asOneStep({ text, actions }: Wording): Wording {
   return { text, actions: actions.map((action) => ({ ...action, span: { from: 0, to: text.length } })) };
 }
 
-/** "run `apps retry shop`". */
+/** Puts a verb before a command, as in "run `apps retry shop`". */
 export function run(command: Wording, verb = 'run'): Wording {
   return asOneStep(say`${verb} ${command}`);
 }
@@ -141,7 +143,7 @@ export function unquoted({ actions }: Wording): Wording {
 
 export type Machine = Pick<Action, 'on' | 'fingerprint'> & { readonly label?: string | undefined };
 
-/** The same words, whose steps are to be run on that machine. */
+/** Marks the steps of a wording to be run on `machine`, and leaves the text as it is. */
 export function at({ label: _label, ...machine }: Machine, { text, actions }: Wording): Wording {
   return { text, actions: actions.map((action) => ({ ...action, ...machine })) };
 }
@@ -151,7 +153,7 @@ export function onIt(machine: Machine, wording: Wording): Wording {
   return machine.on === 'here' ? wording : say`${at(machine, wording)} on it`;
 }
 
-/** "run `seedling-ctl apps show shop` on it". */
+/** Advises running a command on a machine, as in "run `seedling-ctl apps show shop` on it". */
 export function runOn(machine: Machine, command: string, ...args: readonly string[]): Wording {
   return onIt(machine, run(ctlStep(command, ...args)));
 }
@@ -160,7 +162,7 @@ export function runOn(machine: Machine, command: string, ...args: readonly strin
 export interface NextSteps {
   /** Advice for the operator; null if no action is needed. */
   readonly next: string | null;
-  /** The commands of `next`. Absent without `next`. */
+  /** The commands that `next` mentions, as data. Absent if `next` is null. */
   readonly actions?: readonly Action[];
 }
 
@@ -181,7 +183,7 @@ export function noteFields(given: readonly (Wording | string)[]) {
 }
 
 /**
- * What follows the name when advice sets a secret. A value on the command line would stay in the shell's
- * history.
+ * The arguments that follow the name when advice sets a secret. They read the value from a file, because a
+ * value on the command line would stay in the shell's history.
  */
 export const secretArguments = ['--kind', 'password', '--file', 'FILE'] as const;

@@ -1,6 +1,6 @@
 /**
- * Values by fingerprint, never changed in place. A changed copy shares all parts but those with the changed
- * entries, so that a grove of thousands costs hardly more than a small one.
+ * An immutable map keyed by fingerprint. It is split into parts, and a changed copy shares all parts except
+ * those with changed entries, so that a change costs hardly more in a grove of thousands than in a small one.
  */
 
 import { hexByteAt } from '../encoding/hex.ts';
@@ -8,7 +8,7 @@ import { memoized } from '../memoized.ts';
 
 type Part<Value> = ReadonlyMap<string, Value>;
 
-/** Entries in a part, on average, before there are more parts. */
+/** The number of parts doubles when they hold more than this many entries on average. */
 const partEntriesMax = 16;
 
 export class ByFingerprint<Value> {
@@ -65,13 +65,16 @@ export class ByFingerprint<Value> {
     for (const part of this.parts) yield* part;
   }
 
-  /** A plain record, for the inspector and for bug reports. */
+  /** Converts the map to a plain record, for the inspector and for bug reports. */
   toJSON(): { readonly [fingerprint: string]: Value } {
     return Object.fromEntries(this);
   }
 }
 
-/** Lists the entries that `picks` chooses. After a change, it asks again only about the changed parts. */
+/**
+ * Makes a function that lists the entries that `picks` chooses. After a change, it calls `picks` again only
+ * for the changed parts.
+ */
 export function selection<Value>(picks: (value: Value) => boolean) {
   const ofPart = memoized((part: Part<Value>) => [...part].filter(([, value]) => picks(value)));
   return memoized(({ parts }: ByFingerprint<Value>): readonly [string, Value][] => parts.flatMap(ofPart));

@@ -1,4 +1,4 @@
-/** How far a fetch is, why it is stuck, and what helps, for a person. */
+/** The words that tell an operator how far a fetch has come, why it is stuck, and what helps. */
 import { at, ctlStep, say, type Wording } from '../problems/wording.ts';
 import type { FetchProgress } from './report-files.ts';
 
@@ -7,7 +7,7 @@ export function sizeText(bytes: number): string {
   return bytes < 1_048_576 ? `${Math.round(bytes / 1_024)} KiB` : `${(bytes / 1_048_576).toFixed(1)} MiB`;
 }
 
-/** `30% of 40.0 MiB`, and the cause if nothing arrives. */
+/** Describes a fetch's progress, such as `30% of 40.0 MiB`, and adds the cause if it is stuck. */
 export function fetchText(fetch: FetchProgress): string {
   const { tenths, bytes, obstacle, is_placing } = fetch;
   if (is_placing) return '100%, now placing the files';

@@ -32,7 +32,10 @@ export interface EvidenceState {
    * The upstream neighbour that this node's report names: the next hop towards the leader, if there was one.
    */
   readonly upstream?: Upstream | undefined;
-  /** There was no next hop. Another neighbour is named until this node finds a route to the leader. */
+  /**
+   * There was no next hop when the upstream was chosen. The report then names another neighbour until this
+   * node finds a route to the leader.
+   */
   readonly lackedRoute: boolean;
   /** Authors whose reports are not saved yet. */
   readonly unsaved: readonly string[];
@@ -41,7 +44,7 @@ export interface EvidenceState {
 type Sender = Pick<RelayLink, 'fingerprint' | 'process' | 'lostMs'>;
 type Row = [author: string, KnownReport];
 
-/** Milliseconds. New reports wait this long to be saved together. */
+/** New reports wait for `save` milliseconds, so that they are saved together. */
 export const evidenceTimes = { save: 5_000 };
 const endedProcessesMax = 4;
 
@@ -50,8 +53,8 @@ export const noEvidence: EvidenceState = { lackedRoute: false, unsaved: [] };
 export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'> {
   // g[impl report.lost-links]
   /**
-   * Notes that a member's last link broke. Returns whether this node's report is outdated: by that loss, or
-   * by the end of its upstream.
+   * Notes a loss if the link was the last one to its member. Returns whether this node's report is now
+   * outdated, either by that loss or because the link to its upstream has ended.
    */
   noteLinkEnd(link: RelayLink, loss: Omit<LostLink, 'fp'> | null): boolean {
     const { links, membership, lost } = this.facts;
@@ -64,8 +67,8 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
 
   // g[impl report.too-old]
   /**
-   * A member that was refused for its age counts as lost. Returns whether that is news: the member dials
-   * again and again.
+   * Notes as lost a member that was refused because its release is too old. Returns whether that is news,
+   * since such a member dials again and again.
    */
   noteTooOld(fp: string, now: number): boolean {
     const { membership, lost, known } = this.facts;
@@ -79,7 +82,7 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
     return true;
   }
 
-  /** The peer is linked again. Returns its loss, if it had been lost. */
+  /** Forgets the loss of a peer that is linked again, and returns that loss if there was one. */
   endLoss(peer: string): LostLink | undefined {
     const loss = this.facts.lost.find(({ fp }) => fp === peer);
     if (loss !== undefined) this.facts.lost = this.facts.lost.filter(({ fp }) => fp !== peer);
@@ -87,7 +90,10 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
   }
 
   // g[impl report.lost-in-turn]
-  /** A hub can lose more members than one report holds. Returns whether losses remain for another report. */
+  /**
+   * Marks the losses that a report has named, because a hub can lose more members than one report holds.
+   * Returns whether losses remain for another report.
+   */
   markReported({ lost }: Report): boolean {
     if (this.facts.lost.length <= reportLostMax) return false;
     this.facts.lost = markReported(this.facts.lost, lost);
@@ -95,8 +101,8 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
   }
 
   /**
-   * The leader keeps the losses of earlier reports in memory only, and may have missed one. Returns whether
-   * they are reported again.
+   * Marks all losses as unreported, because the leader keeps the losses of earlier reports only in memory,
+   * and may have missed a report. Returns whether they have to be reported again.
    */
   unmarkReported(): boolean {
     if (this.facts.lost.length <= reportLostMax) return false;
@@ -137,7 +143,8 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
         ...(ended !== undefined && { ended }),
         ...(earlierLost.length > 0 && { earlierLost }),
       };
-      // This node's own report of an earlier process may come back as a reminder.
+      // Skip the check for clones on this node's own report, because a peer may send back a report from an
+      // earlier process as a reminder.
       return [fingerprint, fingerprint === this.facts.fingerprint ? known : withBoot(known, before)];
     });
     this.#write(rows);
@@ -164,7 +171,10 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
   }
 }
 
-/** Adds the process that made the report `last`. `lostMs`: when the leader's own link with it broke. */
+/**
+ * Adds the process that made the report `last` to the member's ended processes. `lostMs` is when the leader's
+ * own link to that process broke.
+ */
 function withEndOf(last: KnownReport, replacedMs: number, lostMs = replacedMs): readonly EndedProcess[] {
   const goneMs = lostMs < last.heardMs ? replacedMs : lostMs;
   const process = { boot: detailsOf(last.report).boot ?? '', goneMs, replacedMs };
@@ -190,7 +200,10 @@ function datedByUpstream([upstream, heard]: Row, known: RelayFacts['known']): Ro
 }
 
 // g[impl report.conflicts]
-/** Two copies of a node in a large grove may never meet one peer, but their reports take turns. */
+/**
+ * Records the report's boot number, to detect a cloned node. Two copies of a node in a large grove may never
+ * meet the same peer, but the boot numbers in their reports alternate.
+ */
 function withBoot(known: KnownReport, before: KnownReport | undefined): KnownReport {
   const { boot } = detailsOf(known.report);
   if (boot === null) return known;

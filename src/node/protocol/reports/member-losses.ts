@@ -15,9 +15,15 @@ export interface LostLink {
   readonly hasStopped?: true;
   /** The member was refused, because its program is too old. */
   readonly isTooOld?: true;
-  /** A report has named this loss. Noted only while the node has more losses than a report holds. */
+  /**
+   * A report has already named this loss. This is noted only while the node has more losses than a report
+   * holds.
+   */
   readonly isTold?: true;
-  /** On the leader: the node that reported this loss has restarted since, and knows nothing of it. */
+  /**
+   * The node that reported this loss has restarted since, and no longer knows of it. Only the leader sets
+   * this.
+   */
   readonly isForgotten?: true;
 }
 
@@ -28,17 +34,20 @@ export interface HeardReport {
   readonly heardMs: number;
   /** Another member brought the report, not the author's own link. */
   readonly isRelayed?: boolean;
-  /** Losses in earlier reports of this author, for which this one has no room. */
+  /** The losses from this author's earlier reports that the present report has no room for. */
   readonly earlierLost?: readonly LostLink[];
 }
 
 /** How a member vanished. */
 export interface Loss extends Pick<LostLink, 'hasLeft' | 'hasStopped' | 'isTooOld'> {
-  /** When its last link ended. */
+  /** When the member's last link ended. */
   readonly sinceMs: number;
   /** The earliest time at which this node could learn of the loss. The member counted as heard until then. */
   readonly knownMs: number;
-  /** No node saw the member's link end. The leader has lost its way to the member, which may well run. */
+  /**
+   * No node saw the member's link end. The leader has only lost its route to the member, which may well be
+   * running.
+   */
   readonly isPresumed?: boolean;
 }
 
@@ -49,8 +58,8 @@ export const timestampStepMs = 1_000;
 
 // g[impl report.lost]
 /**
- * The members that are off. Members that were still running do not count: those that reported later, and
- * those that reported the loss of the same link themselves. `own`: the links that this node lost.
+ * Returns the members that are off. A lost member does not count if it is known to have kept running, because
+ * it reported later or reported the loss of the same link itself. `own` has the links that this node lost.
  */
 export function lossesOf(
   heard: readonly HeardReport[],
@@ -101,11 +110,14 @@ function outlives(heardMs: number, { sinceMs, isForgotten }: LostLink): boolean 
   return heardMs > sinceMs + (isForgotten ? 0 : travelMsMax);
 }
 
-/** The peers of a member that vanishes without a word notice it within this time of each other. */
+/** When a member vanishes without closing its links, all its peers notice within this time of each other. */
 const noticedWithinMs = 45_000;
 
 // g[impl report.lost-in-turn]
-/** The losses for the next report: those that no report has named yet, the latest first. */
+/**
+ * Chooses the losses for the next report. If not all fit, it prefers those that no report has named yet, and
+ * among them the latest.
+ */
 export function lossesToTell(lost: readonly LostLink[]): readonly LostLink[] {
   if (lost.length <= reportLostMax) return lost;
   return [...lost.filter(({ isTold }) => isTold), ...lost.filter(({ isTold }) => !isTold)].slice(
@@ -119,9 +131,10 @@ export function markReported(lost: readonly LostLink[], reported: Report['lost']
 
 // g[impl report.lost-in-turn]
 /**
- * The losses to remember when `report` replaces an earlier report of its author: each until the lost member
- * reports. A report with room left names all losses of its author's process, but a restarted hub may have
- * forgotten those before. Members without any report are not remembered, which bounds the list.
+ * Returns the losses to remember when `report` replaces an earlier report of its author. Each is remembered
+ * until the lost member reports. A report with room left names all losses of its author's process, but a
+ * restarted hub may have forgotten earlier ones. Members without any report are not remembered, which bounds
+ * the list.
  */
 export function earlierLosses(
   before: Omit<HeardReport, 'fingerprint'>,
@@ -142,7 +155,10 @@ export function earlierLosses(
   );
 }
 
-/** Uses the age of each loss, because clocks of different machines differ. */
+/**
+ * Converts a report's losses to this node's clock. It uses the age of each loss, because the clocks of
+ * different machines differ.
+ */
 export function lostLinksOf({ report, heardMs }: Pick<HeardReport, 'report' | 'heardMs'>): LostLink[] {
   return report.lost.map(({ fp, since, left, too_old }) => {
     const ageMs = Math.max(0, Date.parse(report.at) - Date.parse(since));

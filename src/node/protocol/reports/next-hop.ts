@@ -12,10 +12,10 @@ export type Holdings = readonly { readonly linkId: string; readonly theirs: Vers
 
 // g[impl report.rank] g[impl report.around]
 /**
- * The link that takes reports towards the leader. Its peer had the same report of the leader with a lower
- * rank, or with the same rank and a lower fingerprint: an order that falls with every step ends at the
- * leader. Peers with the newest version are preferred, because a peer that vanished keeps its link until the
- * idle time-out, but announces nothing.
+ * Chooses the link that takes reports towards the leader. Its peer must have got the leader's newest report
+ * with a lower rank than this node, or with the same rank and a lower fingerprint. That order falls with
+ * every hop, so the route has no loops and ends at the leader. Peers with the newest version are preferred,
+ * because a peer that vanished keeps its link until the idle time-out, but announces nothing.
  */
 export function nextHopOf(facts: RelayFacts, holdings: Holdings = []): RelayLink | undefined {
   const { membership, rank, fingerprint } = facts;
@@ -52,8 +52,8 @@ export function countOf({ known }: RelayFacts, author: string): number {
 }
 
 /**
- * The rank of most members in a grove of this size, where the leader has 24 links and each next member passes
- * on to five.
+ * Estimates the rank of most members in a grove of this size, assuming that the leader has 24 links and each
+ * member passes on to five more.
  */
 export function ranksOf({ membership }: RelayFacts): number {
   const others = Math.max(1, (membership?.members.length ?? 0) - 1);

@@ -11,7 +11,7 @@ export interface RelayMembership {
   readonly groveId: string;
   readonly leaderFingerprint: string;
   readonly version: VersionId;
-  /** Ascending. */
+  /** The members' fingerprints, in ascending order. */
   readonly members: readonly string[];
 }
 
@@ -21,10 +21,13 @@ export interface RelayMembership {
  */
 export interface RelayFacts {
   readonly fingerprint: string;
-  /** Null outside a grove. */
+  /** Null while the node is in no grove. */
   readonly membership: RelayMembership | null;
   readonly links: readonly RelayLink[];
-  /** Links that the leader's newest report took to come here; 0 on the leader, null before one came. */
+  /**
+   * The number of hops that the leader's newest report took to reach this node. It is 0 on the leader, and
+   * null until such a report has come.
+   */
   readonly rank: number | null;
   readonly known: ByFingerprint<KnownReport>;
   /**
@@ -36,23 +39,26 @@ export interface RelayFacts {
 export interface RelayLink {
   readonly linkId: string;
   readonly fingerprint: string;
-  /** The peer's process, as a report names its upstream. */
+  /** Identifies the peer's process, in the form in which a report names its upstream. */
   readonly process?: Upstream;
-  /** If this link ended a loss of the peer: the time at which that loss began. */
+  /** When the peer was lost, if this link has ended such a loss. */
   readonly lostMs?: number;
-  /** The count of the leader's report that the peer had last, and its rank then. */
+  /** The count of the last report of the leader that the peer had. `rank` is the peer's rank at that time. */
   readonly leaderCount: number;
   readonly rank: number;
   /** Number of the last batch that was handed on over this link. */
   readonly batches: number;
-  /** The last batch that came over this link, until it is confirmed. */
+  /** The number of the last batch that came over this link, until this node has confirmed it. */
   readonly unconfirmed: number | null;
   /**
    * The peer did not confirm a batch in time. It gets no reports until it does, or sends a newer report of
    * the leader.
    */
   readonly isSilent: boolean;
-  /** The count in the last question that this node sent over this link. */
+  /**
+   * The count of the leader's report that was the newest when this node last asked for a newer one over this
+   * link.
+   */
   readonly askedCount?: number;
 }
 
@@ -62,26 +68,29 @@ export interface RelayLink {
 export interface KnownReport extends ReportHistory, Pick<HeardReport, 'heardMs' | 'isRelayed'> {
   readonly report: Report;
   /**
-   * On the leader: the neighbour that brought a relayed report. It stands in for the upstream in a report
-   * that was made without a link.
+   * The neighbour that brought a relayed report. It stands in for the upstream if the report was made without
+   * a link, and so names none. Only the leader keeps this.
    */
   readonly deliveredBy?: Upstream;
-  /** On the leader: the author's last processes before the present one, the latest last. */
+  /** The author's last processes before the present one, oldest first. Only the leader keeps these. */
   readonly ended?: readonly EndedProcess[];
   /**
-   * The boot numbers in the author's last reports, and when an earlier one came back: two processes use its
-   * key.
+   * The boot numbers in the author's last reports. `clonedMs` is when an earlier number came back, which
+   * shows that two processes use the author's key.
    */
   readonly boots?: readonly string[];
   readonly clonedMs?: number | undefined;
   /**
-   * On the leader: losses in earlier reports of this author, for which the newest has no room, or which a
-   * restart forgot.
+   * The losses from this author's earlier reports that the newest one has no room for, or that the author
+   * forgot in a restart. Only the leader keeps these.
    */
   readonly earlierLost?: readonly LostLink[];
 }
 
-/** A process of a member that has started again. Reports of others may still name it as their upstream. */
+/**
+ * A member's process that has ended and was replaced by a new one. The reports of other members may still
+ * name it as their upstream.
+ */
 export interface EndedProcess {
   readonly boot: string;
   /** When the leader learned that this process had ended, and when the next process first reported. */
@@ -89,7 +98,10 @@ export interface EndedProcess {
   readonly replacedMs: number;
 }
 
-/** A genuine report. `heardMs`: set for an old report that a member hands on to a new leader. */
+/**
+ * A report whose signature was verified. `heardMs` is set for an old report that a member hands on to a new
+ * leader.
+ */
 export interface VerifiedReport {
   readonly fingerprint: string;
   readonly report: Report;
@@ -104,9 +116,10 @@ export type Greeting = {
 };
 
 /**
- * `reports`: genuine reports that are newer than the known report of their author. `repeated`: authors in the
- * message whose report this node had already. `leaderCount`: the peer has this report of the leader.
- * `recounting`: authors that lost the count of their reports and begin with a lower one.
+ * A `reports` message after its verification. `reports` are the genuine reports that are newer than the known
+ * report of their author, and `repeated` are the authors whose report this node already had. `leaderCount` is
+ * the count of the leader's report that the peer has. `recounting` are the authors that lost the count of
+ * their reports and have begun again with a lower one.
  */
 export type ReportsVerified = {
   readonly type: 'reports.verified';
@@ -126,17 +139,20 @@ export type RelayTimer = 'report' | 'pause' | 'burst' | 'pulse' | 'relay' | 'wat
 
 export type RelayOutput =
   | { readonly do: 'send'; readonly linkId: string; readonly message: ReportsMessage }
-  /** Answer with `report.made`. Without `isForced`, a report is made only if its content has changed. */
+  /**
+   * Asks the actor to make this node's report, and to answer with `report.made`. Without `isForced`, a report
+   * is made only if its content has changed.
+   */
   | { readonly do: 'make-report'; readonly isForced: boolean }
   | { readonly do: 'save'; readonly fingerprints: readonly string[] }
   /** A new report of the leader has come. */
   | { readonly do: 'leader-heard' }
-  /** Set the timer anew. */
+  /** Starts the timer, or restarts it if it is running. */
   | { readonly do: 'wait'; readonly timer: RelayTimer; readonly ms: number };
 
 /**
- * A part during one event. It can change only its own `State`, its own `Timer`s, and the facts named by
- * `Owned`.
+ * One part of the relay while it handles one event. It can change only its own `State`, its own `Timer`s, and
+ * the facts that `Owned` names.
  */
 export abstract class RelayPart<State, Timer extends RelayTimer, Owned extends keyof RelayFacts = never> {
   protected readonly state: Writable<State>;

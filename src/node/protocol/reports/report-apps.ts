@@ -38,7 +38,10 @@ export interface ListedApp {
   readonly seq: number | null;
   /** The digests of the first three grove params that the app follows, for `listsName`. */
   readonly follows: string;
-  /** The digests of its other params, for an app with three or more. Absent when they had no room. */
+  /**
+   * The digests of the app's other params, if it follows three or more. Absent if the report had no room for
+   * them.
+   */
   readonly alsoFollows?: string;
   /** The report had no room for the app's params. */
   readonly areParamsCut?: true;
@@ -47,31 +50,44 @@ export interface ListedApp {
    * definition runs.
    */
   readonly digest?: string;
-  /** Why the app fails, for `openReason`. */
+  /** Why the app fails, encrypted for the leader. `openReason` decrypts it. */
   readonly sealedReason?: string;
-  /** The member has a reason for which its report had no room. */
+  /** The member knows why the app fails, but its report had no room for the reason. */
   readonly isReasonCut?: true;
-  /** The reason begins with Grove's own words, and the definition lets the leader see a command's output. */
+  /**
+   * `hasOwnReason` means that the reason begins with Grove's own words. `tellsLeader` means that the
+   * definition lets the leader see a command's output.
+   */
   readonly hasOwnReason?: true;
   readonly tellsLeader?: true;
-  /** One of the last ten health checks has failed, or else an earlier one of the last day. */
+  /**
+   * `failsChecks` means that one of the last ten health checks has failed. `failedChecks` means that only an
+   * earlier check of the last day has.
+   */
   readonly failsChecks?: true;
   readonly failedChecks?: true;
-  /** `opensAt`: RFC 3339 with the member's offset, while the window is closed. */
+  /**
+   * The app's maintenance window. While it is closed, `opensAt` says when it opens, in RFC 3339 with the
+   * member's offset.
+   */
   readonly window?: { readonly param: string; readonly opensAt?: string };
   /** A change waits for the window, and the app has no other trouble. */
   readonly awaitsWindow?: true;
   /** The version under which a restart that the leader requested began, or is still pending. */
   readonly restartSeq?: number;
-  /** That restart has ended with a failed probation, and the app has not recovered since. */
+  /**
+   * The restart that the leader requested has ended with a failed probation, and the app has not recovered
+   * since.
+   */
   readonly hasRestartFailed?: true;
   /**
-   * While a change waits for the window: the last change has failed, so the app takes a retry and no restart.
+   * A change waits for the window and the last change has failed, so the app accepts a retry but not a
+   * restart.
    */
   readonly isRetryable?: true;
-  /** The entry is the config of the program around the node. */
+  /** The entry describes the config of the program that embeds the node. */
   readonly isConfig?: true;
-  /** A hold without an end has lasted 24 hours. */
+  /** The app has been on hold for 24 hours, and the hold has no end time. */
   readonly isHoldForgotten?: true;
 }
 
@@ -80,7 +96,7 @@ export type SealedReason = Pick<ListedApp, 'app' | 'sealedReason' | 'hasOwnReaso
 export interface ListedApps {
   /** Apps in trouble come first. */
   readonly apps: readonly ListedApp[];
-  /** Further apps that the member has. */
+  /** How many more apps the member has beyond those that are listed. */
   readonly cutCount: number;
   readonly hostname: string | null;
   /**
@@ -93,12 +109,17 @@ export interface ListedApps {
 /** This node's list of apps, with the version of its report. */
 export type OwnApps = ListedApps & { readonly seq: number };
 
-/** So many entries fit an attachment, whatever their names. */
+/**
+ * The most apps that a report lists. This many entries fit in an attachment, however long their names are.
+ */
 export const listedAppsMax = 160;
 const digestDigits = 12;
 const addressesMax = 2;
 const reasonLetter = 'o';
-/** They follow `reasonLetter`, which stands in the third place. */
+/**
+ * The letters of an entry's flags. They are written after the letters for state and health, and after
+ * `reasonLetter`.
+ */
 const flagLetters = {
   hasOwnReason: 'g',
   tellsLeader: 't',
@@ -111,7 +132,7 @@ const flagLetters = {
   isHoldForgotten: 'l',
 } as const;
 const flags = Object.keys(flagLetters) as (keyof typeof flagLetters)[];
-/** Stands for an empty `alsoFollows`. */
+/** The mark that an entry has in place of an empty `alsoFollows`. */
 const noOthers = '-';
 /**
  * Ends a list whose params are omitted. Without this mark, the entries would read as apps without params.
@@ -140,8 +161,8 @@ export function hasAllParams({ follows, alsoFollows, areParamsCut }: ListedApp):
 
 // g[impl report.app-list]
 /**
- * The list of the first `count` apps. Even with `none`, an app in trouble has its first params, whose values
- * an operator will ask for.
+ * Builds the report's fields for the first `count` apps. Even if `params` is `none`, an app in trouble keeps
+ * its first params, because an operator will ask for their values.
  */
 export function runsFields(own: OwnApps, count: number, params: 'none' | 'first' | 'all') {
   const windows = [...new Set(own.apps.slice(0, count).flatMap((listed) => windowText(listed) ?? []))];
@@ -157,7 +178,9 @@ export function runsFields(own: OwnApps, count: number, params: 'none' | 'first'
   };
 }
 
-/** `reasons` is indexed like the list of apps. */
+/**
+ * Builds the field `reasons`, in which each sealed reason has the same index as its app in the list of apps.
+ */
 export function reasonFields(apps: readonly ListedApp[]): ReportFields {
   const end = apps.findLastIndex((app) => app.sealedReason !== undefined) + 1;
   return end === 0 ? {} : { reasons: apps.slice(0, end).map(({ sealedReason = '' }) => sealedReason) };
@@ -174,7 +197,7 @@ function windowText({ window }: ListedApp): string | undefined {
   return window && `${window.param} ${window.opensAt ?? ''}`.trim();
 }
 
-/** The windows of a member's apps. Much cheaper than reading its list of apps. */
+/** Reads the maintenance windows of a member's apps. This is much cheaper than reading its list of apps. */
 export const windowsOf = memoized(
   (report: ReportFields | Pick<ReportFacts, 'seq'>): readonly ListedApp['window'][] => {
     const { windows } = stateFieldsOf(report);
@@ -219,7 +242,7 @@ export function stateFieldsOf(report: ReportFields | Pick<ReportFacts, 'seq'>): 
   return attachedStates(report) ?? report;
 }
 
-/** Null for a report without a list of apps. */
+/** Reads a report's list of apps, or returns null if it has none. */
 export const listedAppsOf = memoized((report: Pick<ReportFacts, 'seq'>) => readList(report, report.seq));
 
 export function listedApp(
@@ -248,8 +271,7 @@ function readList(fields: ReportFields, seq: number): ListedApps | null {
   }
   return {
     apps: [...apps.values()],
-    // An entry that a later program wrote in another form is missing from the list, like one that had no
-    // room.
+    // An entry that a newer release wrote in an unknown form counts as cut, like one that had no room.
     cutCount: Math.max(0, typeof runs_cut === 'number' ? runs_cut : 0) + entries.length - apps.size,
     hostname: typeof host === 'string' && hostnamePattern.test(host) ? host : null,
     ...(typeof addr === 'string' && { addresses: normalisePeerAddresses(addr.split(',', addressesMax)) }),
@@ -292,7 +314,10 @@ function byLetter<Word extends string>(letters: Record<Word, string>): ReadonlyM
   return new Map((Object.keys(letters) as Word[]).map((word) => [letters[word], word]));
 }
 
-/** Reads the list only when the report has the problem, so that asking for thousands of members is cheap. */
+/**
+ * Returns the names of a member's unhealthy apps. It reads the list of apps only if the report has the
+ * problem `app-unhealthy`, so that asking for thousands of members is cheap.
+ */
 export function unhealthyApps(report: Pick<ReportFacts, 'seq' | 'problems'> | undefined): readonly string[] {
   const listed = report?.problems.includes('app-unhealthy') ? listedAppsOf(report) : null;
   return listed?.apps.flatMap(({ app, health }) => (health === 'unhealthy' ? [app] : [])) ?? [];

@@ -18,7 +18,7 @@ import { chunkCharactersMax, reportChunksMax } from '../limits.ts';
 import type { Json, JsonObject } from '../types.ts';
 
 export type ReportFields = JsonObject;
-/** Texts by their digests. */
+/** The texts of chunks, keyed by their digests. */
 export type Chunks = { readonly [digest: string]: string };
 
 /**
@@ -34,7 +34,8 @@ const chunksKey = Symbol('chunks');
 
 // g[impl report.attachments]
 /**
- * The report's field `attached` for these attachments by name, and their chunks. Their texts must be ASCII.
+ * Cuts these attachments into chunks. Returns the chunks, and the report's field `attached` that names them.
+ * The attachments' texts must be ASCII.
  */
 export function attach(attachments: { readonly [name: string]: ReportFields }) {
   const attached: { [name: string]: string } = {};
@@ -68,12 +69,18 @@ export function withChunks<Said extends object>(report: Said, available: Chunks)
   return { ...report, [chunksKey]: { ...held, ...added } };
 }
 
-/** The digests that a report names, also for attachments that only a later program reads. */
+/**
+ * Returns the digests of all chunks that a report names, including those of attachments that only a newer
+ * release can read.
+ */
 export function namedChunks(report: object): readonly string[] {
   return Object.values(attachedIn(report)).flatMap(digestsIn).slice(0, reportChunksMax);
 }
 
-/** The digest of the chunk that no link carries, and the mask of its apps (`report-derived.ts`). */
+/**
+ * Reads the field `derived`: the digest of the chunk that the leader computes itself, and the mask of the
+ * apps that this chunk leaves out (`report-derived.ts`).
+ */
 export function derivedField(report: object): readonly [digest: string, mask: string] | null {
   const field: unknown = Reflect.get(report, 'derived');
   const [, digest, mask] =
@@ -82,8 +89,8 @@ export function derivedField(report: object): readonly [digest: string, mask: st
 }
 
 /**
- * The chunks that travel with this report, each with its digest. A derived one may not fit a line, whichever
- * field names it.
+ * Returns the chunks that are sent with this report, each with its digest. A derived chunk is never sent,
+ * even if another field names it too, because it may be too long for a line.
  */
 export function carriedChunks(report: object): readonly (readonly [string, string])[] {
   const [derived] = derivedField(report) ?? [];
@@ -98,7 +105,7 @@ export function carriedChunks(report: object): readonly (readonly [string, strin
 const cachedMax = 64;
 
 /**
- * Returns the function that reads one attachment of a report. That function gives null when the attachment is
+ * Makes a function that reads one attachment of a report. The function returns null if the attachment is
  * absent, incomplete or malformed.
  */
 export function attachmentReader<Content>(

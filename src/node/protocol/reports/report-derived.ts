@@ -1,5 +1,5 @@
 /**
- * The params of a member's signed apps, which no link carries.
+ * Lets the leader derive the params of a member's signed apps, so that no link has to carry them.
  *
  * The leader has published the definitions of these apps. So member and leader each write the same text from
  * them, in the form of the attachment `params`, and the report's field `derived` has only its digest. A mask
@@ -33,8 +33,8 @@ export interface DeclaredParams {
 }
 
 /**
- * An app that the grove assigns to a member. `declared` is null while the definition is not taken, or cannot
- * be read.
+ * An app that the grove assigns to a member. `declared` is null if the member has not accepted the
+ * definition, or if the definition cannot be read.
  */
 export interface AssignedParams {
   readonly app: string;
@@ -45,8 +45,8 @@ const lists = ['follows', 'checked', 'required'] as const;
 
 // g[impl report.derived]
 /**
- * For the author: divides its params into those that the leader can derive, and the rest. Null when it can
- * derive none.
+ * Divides the params of a report's author into those that the leader can derive, and the rest. Returns null
+ * if the leader can derive none.
  */
 export function divideParams(all: FollowedParams, assigned: readonly AssignedParams[]) {
   const reported = new Map(lists.map((list) => [list, digestsIn(all[list])]));
@@ -86,12 +86,18 @@ export function deriveChunks(mask: string, assigned: readonly AssignedParams[]):
 }
 
 const derivedParams = chunksReader((report) => derivedField(report)?.slice(0, 1) ?? [], readParams);
-/** Members with the same apps share both parts, and so their union. */
+/**
+ * Caches the union of attached and derived params. Members with the same apps share both objects, and so
+ * share the result.
+ */
 const unionWith = memoized((one: FollowedParams) =>
   memoized((other: FollowedParams) => united([one, other])),
 );
 
-/** The attached and the derived params of a report, as far as they are at hand. */
+/**
+ * Returns the attached and the derived params of a report, as far as this node has them. `isWhole` says
+ * whether it has all.
+ */
 export function paramsOfReport(report: object): {
   readonly params: FollowedParams | null;
   readonly isWhole: boolean;
@@ -102,8 +108,8 @@ export function paramsOfReport(report: object): {
 }
 
 /**
- * Compresses a list of digests to `MASK:OTHERS`. The mask marks the derived apps whose params are all listed;
- * null if there is none.
+ * Compresses a list of digests to `MASK:OTHERS`, where the mask marks the derived apps whose params are all
+ * in the list. Returns null if there is no such app.
  */
 export function shortenedList(digests: string, derived: FollowedParams): string | null {
   const [listed, apps] = [digestsIn(digests), digestsByApp(derived)];
@@ -112,7 +118,10 @@ export function shortenedList(digests: string, derived: FollowedParams): string 
   return covered.includes(true) ? `${maskOf(covered)}:${others}` : null;
 }
 
-/** The reverse of `shortenedList`. Undefined for the wrong form, and without the derived params. */
+/**
+ * Expands what `shortenedList` has compressed. Returns undefined if the field is malformed, or if this node
+ * lacks the derived params.
+ */
 export function expandedList(field: Json | undefined, report: object): string | undefined {
   const [, mask, others] = /^([0-9a-f]{1,256}):(.*)$/.exec(typeof field === 'string' ? field : '') ?? [];
   const derived = derivedParams(report);

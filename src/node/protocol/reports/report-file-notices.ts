@@ -7,7 +7,7 @@ import { isCount } from '../encoding/strict-json.ts';
 import { isName } from '../payload/names.ts';
 import type { Json } from '../types.ts';
 
-/** The most important first. */
+/** The words for each kind of notice, with the most important kind first. */
 const noticeWords = {
   'no-journal': () => 'the undo could not read its journal, so files of the undone change may remain',
   'too-large': (files: string) =>
@@ -20,7 +20,7 @@ const kinds = Object.keys(noticeWords) as readonly FileNotice['kind'][];
 export interface FileNotice {
   readonly app: string;
   readonly kind: keyof typeof noticeWords;
-  /** One of `count` files; empty without any. */
+  /** The path of one of the `count` files, or empty if the notice names no file. */
   readonly path: string;
   readonly count: number;
 }
@@ -32,7 +32,7 @@ export function noticeText({ kind, path, count }: FileNotice): string {
   return noticeWords[kind](count > 1 ? `${path} and ${count - 1} more` : path);
 }
 
-/** The notices about files that keep the site's content. */
+/** Describes the files that were not replaced, and still have the site's own content. */
 export function stayingText(notices: readonly FileNotice[]): string {
   const staying = notices.filter(({ kind }) => kind === 'edited' || kind === 'too-large');
   return staying.toSorted(byImportance).map(noticeText).join('; ');
@@ -43,7 +43,7 @@ function byImportance(one: FileNotice, other: FileNotice): number {
 }
 
 // g[impl report.file-notices]
-/** As many notices as fit. */
+/** Encodes as many notices as fit into `bytesMax`, with the most important first. */
 export function noticesField(notices: readonly FileNotice[], bytesMax: number): Json | undefined {
   const rows: Json[] = [];
   for (const { app, kind, path, count } of notices.toSorted(byImportance)) {
@@ -54,7 +54,7 @@ export function noticesField(notices: readonly FileNotice[], bytesMax: number): 
   return rows.length === 0 ? undefined : rows;
 }
 
-/** Leaves out rows of another form. */
+/** Reads a report's notices, and skips malformed rows. */
 export function readNotices(field: Json | undefined): readonly FileNotice[] {
   return (Array.isArray(field) ? field : []).flatMap((row) => {
     const [app, word, path, count] = Array.isArray(row) ? row : [];
@@ -69,7 +69,7 @@ export function shortPath(path: string): string {
   return end === path ? path : `…${end}`;
 }
 
-/** A member's text without control characters. */
+/** Replaces the control characters in a text from a member, so that it is safe to show. */
 export function shownText(text: string): string {
   return text.replace(/\p{C}/gu, '?');
 }

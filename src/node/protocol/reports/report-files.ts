@@ -13,7 +13,7 @@ export type FetchProgress = {
    * the fetch makes progress.
    */
   readonly obstacle?: string;
-  /** With `no-room`: how much has to be freed. */
+  /** How many bytes have to be freed, if the obstacle is `no-room`. */
   readonly missing_bytes?: number;
   /** All files are here, and the app is putting them in place. */
   readonly is_placing?: true;
@@ -34,8 +34,9 @@ export function readFetchProgress(value: Json | undefined): FetchProgress | null
 
 // g[impl fetch.copies]
 /**
- * The field `holds`: a digest of the hashes that the version names, and one bit for each. So it stays valid
- * across versions that name the same sources. Undefined when the node holds none.
+ * Encodes the field `holds`: a digest of the hashes of the sources that the version names, and a bit for each
+ * that says whether this node holds it. The field therefore stays valid across versions that name the same
+ * sources. Returns undefined if the node holds none.
  */
 export function holdsField(
   named: readonly string[],
@@ -45,7 +46,7 @@ export function holdsField(
   return bits === 0n ? undefined : `${nameDigest(named.join())}:${bits.toString(16)}`;
 }
 
-/** The named sources that the author of none of these reports holds. */
+/** Returns the sources in `named` that none of these reports' authors holds. */
 export function unheldSources(
   named: readonly string[],
   reports: readonly (Pick<ReportFacts, 'seq'> & { readonly holds?: Json })[],

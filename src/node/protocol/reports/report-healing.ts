@@ -10,23 +10,26 @@ import { parseTimestamp } from '../encoding/timestamp.ts';
 import { isName } from '../payload/names.ts';
 import type { Json } from '../types.ts';
 
-/** A local app, or with `param` a value that was set on site. */
+/** Something that a healing lost: a local app, or, with `param`, a value that was set on site. */
 export type LostPart = { readonly app: string; readonly param?: string };
 
 export interface Healing {
-  /** By the member's clock, RFC 3339 UTC. */
+  /** When the database was healed, by the member's clock, in RFC 3339 UTC. */
   readonly at: string;
   /** Twelve hex digits that name the loss for `dismiss`. They change when more is lost. */
   readonly id: string;
   readonly lost: readonly LostPart[];
-  /** By `APP/PARAM`: the hash by which a lost value is recognised in a damaged copy. Never reported. */
+  /**
+   * The hashes by which lost values are recognised in a damaged copy, keyed by `APP/PARAM`. They are never
+   * put into a report.
+   */
   readonly hashes?: { readonly [part: string]: string };
   /** The member has heard from a leader that the loss is dismissed. */
   readonly isDismissed?: true;
 }
 
 export interface ReportedHealing extends Healing {
-  /** Counts also the parts that `lost` has no room for. */
+  /** The number of all lost parts, including those that `lost` has no room for. */
   readonly lostCount: number;
 }
 
@@ -35,7 +38,10 @@ const fieldBytesMax = 320;
 export const dismissedNamedMax = 8;
 
 // g[impl healing.told]
-/** With as many names as fit. Null when not even their number does. */
+/**
+ * Encodes the field `healed` with as many names of lost parts as fit. Returns null if it does not fit even
+ * without names.
+ */
 export function healedField({ at, id, lost, isDismissed }: Healing, bytesMax: number): Json {
   const field = {
     at,
@@ -49,7 +55,7 @@ export function healedField({ at, id, lost, isDismissed }: Healing, bytesMax: nu
   return field;
 }
 
-/** Null for a member that has never healed, and for a field of another form. */
+/** Reads the field `healed`. Returns null if the member has never healed, or if the field is malformed. */
 export function healingOf(report: object): ReportedHealing | null {
   const { healed } = report as { readonly healed?: Json };
   if (healed === undefined || !isObject(healed)) return null;
@@ -62,7 +68,10 @@ export function healingOf(report: object): ReportedHealing | null {
 }
 
 // g[impl healing.dismissed]
-/** `noted`: the id of the member's loss that was dismissed on this leader. */
+/**
+ * Whether an operator has dismissed the loss. `noted` is the id of the member's loss that was dismissed on
+ * this leader.
+ */
 export function isLossDismissed({ id, isDismissed }: Healing, noted: string | undefined): boolean {
   return isDismissed === true || noted === id;
 }

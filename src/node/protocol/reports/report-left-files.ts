@@ -14,11 +14,14 @@ export interface LeftFile {
 
 export interface LeftFiles {
   readonly named: readonly LeftFile[];
-  /** Further files, for which the report had no room. */
+  /** How many more files there are, for which the report had no room. */
   readonly cutCount: number;
 }
 
-/** The leader judges by the other fields, so these names get only a part of a report. */
+/**
+ * The names of left files get only this much of a report, because the leader needs the other fields for its
+ * decisions.
+ */
 const leftBytesMax = 400;
 const pathCharactersMax = 200;
 
@@ -40,7 +43,7 @@ export function leftFields(files: readonly LeftFile[], bytesMax: number): JsonOb
   return fieldsOf(left);
 }
 
-/** Null when the report has none. An entry of another form counts as cut. */
+/** Reads a report's left files, or returns null if it has none. A malformed entry counts as cut. */
 export function readLeftFiles({ left, left_cut: cut }: JsonObject): LeftFiles | null {
   if (!Array.isArray(left)) return null;
   const named = left.flatMap((entry): LeftFile[] => {

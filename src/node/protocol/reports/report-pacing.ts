@@ -20,36 +20,45 @@ export interface PacingState {
    * repeats an unchanged report.
    */
   readonly due: 'publish' | 'change' | null;
-  /** The timer `report` runs: until the report is made, or until the rest after it is over. */
+  /** The timer `report` is running, either until the report is made or until the rest after it is over. */
   readonly isPaced: boolean;
   readonly restMs: number;
-  /** `on`: publishes follow each other closely. `holding`: the report waits for their end. */
+  /**
+   * `on` means that publishes are following each other closely. `holding` means that a report is also waiting
+   * for them to end.
+   */
   readonly burst: 'none' | 'on' | 'holding';
-  /** For each rest that was cut short under this version: the app whose result did that. */
+  /** The apps whose results have cut a rest short under this version, with one entry for each time. */
   readonly hurriedBy?: readonly string[];
 }
 
 /**
- * A failed first release has four results: the installation, the change, the undo, and the undo's probation.
+ * How often one app may cut a rest short under one version. A failed first release has four results: the
+ * installation, the change, the undo, and the undo's probation.
  */
 const hurriesPerAppMax = 4;
 const hurriesMax = 32;
 
-/** Milliseconds. */
+/** The times that pace a node's own reports, in milliseconds. */
 export const pacingTimes = {
-  /** After a publish: the payload goes first, and apps have a moment to follow. */
+  /**
+   * The delay of a report after a publish. It lets the payload go out first, and gives the apps a moment to
+   * follow.
+   */
   afterPublish: 250,
   /** A member reports this much after those that are one link farther from the leader. */
   perRank: 150,
-  /** After anything else that changed. */
+  /** The delay of a report after any change other than a publish. */
   afterChange: 700,
-  /** Between two reports; it doubles with each report that directly follows a rest, up to `restMax`. */
+  /**
+   * The rest between two reports. It doubles with each report that directly follows a rest, up to `restMax`.
+   */
   rest: 1_000,
   restPerMember: 1.5,
   restMax: 60_000,
   /**
-   * A burst of publishes is over after this time without a publish; in a large grove after `restPerMember`
-   * for each member.
+   * A burst of publishes is over after this time without a publish. A large grove waits `restPerMember` for
+   * each member if that is longer.
    */
   pause: 500,
   /**
@@ -95,13 +104,16 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
     this.state.hurriedBy = [];
   }
 
-  /** Asks for another report after the shortest rest, because the last report had no room for everything. */
+  /**
+   * Asks for another report after the shortest rest, because the last report did not have room for
+   * everything.
+   */
   requestRemainder(): void {
     this.state.due ??= 'change';
     this.#resetRest(this.#shortRest());
   }
 
-  /** Has the due report made, unless a burst holds it back. Returns whether it is made. */
+  /** Requests the report that is due, unless a burst holds it back. Returns whether it was requested. */
   makeIfDue(): boolean {
     const { due, burst, restMs } = this.state;
     if (due === null || this.facts.membership === null) this.state.isPaced = false;
@@ -137,14 +149,14 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
     this.wait('pause', this.#shortRest(pacingTimes.pause) + this.#waveDelay);
   }
 
-  /** Makes the report that the burst held back. Returns whether it is made. */
+  /** Ends a burst, and requests the report that it held back. Returns whether a report was requested. */
   endBurst(): boolean {
     const { burst } = this.state;
     this.state.burst = 'none';
     return burst === 'holding' && this.makeIfDue();
   }
 
-  /** The heartbeat: a node reports now and then although nothing has changed. */
+  /** Schedules the heartbeat, which makes a node report now and then even if nothing has changed. */
   awaitPulse(which: 'first' | 'next'): void {
     const periodMs = isLeading(this.facts) ? pacingTimes.leaderPulse : pacingTimes.pulse;
     this.wait('pulse', which === 'first' ? pacingTimes.afterStart : periodMs);

@@ -10,10 +10,16 @@ import type { ListedApp } from './report-apps.ts';
 import { errorExcerpt, withoutMiddle } from './short-output.ts';
 
 export const reasonBytesMax = 300;
-/** With the advice and the command's error, this fits a screen of 24 lines. */
+/**
+ * The most lines of output in a reason. Together with the advice and the command's error, they fit on a
+ * screen of 24 lines.
+ */
 export const reasonLinesMax = 6;
 
-/** For Grove's own words and an output together. `openReason` reads no more. */
+/**
+ * The most bytes of a sealed reason, for Grove's own words and the output together. `openReason` reads no
+ * more than this.
+ */
 const sealedBytesMax = 421;
 /** A path or an address is not shortened below this length. */
 const wordBytesMin = 40;
@@ -21,8 +27,8 @@ const wordBytesMin = 40;
 /** Why an app fails. */
 export interface AppReason {
   /**
-   * Grove's own words: a pattern, a path, an error of the system, a time-out. Empty in a stored report
-   * without `hasOwnReason`.
+   * Grove's own description of the failure, such as a pattern, a path, a system error or a time-out. Empty in
+   * a stored report without `hasOwnReason`.
    */
   readonly own: string;
   /** What the failed command printed. Null unless the definition lets the leader see it. */
@@ -33,8 +39,8 @@ export interface AppReason {
 
 // g[impl report.reason]
 /**
- * The text to seal: Grove's words on the first line, then the error in the output. Secrets must be hidden
- * before, because a cut may split one.
+ * Builds the text to seal: Grove's own words on the first line, then the error from the output. The caller
+ * must hide secrets first, because shortening may cut one in two.
  */
 export function reasonText({ own, output, ofUndo }: AppReason): string {
   const line = shortened(own.replaceAll('\n', ' '));
@@ -48,7 +54,10 @@ export function reasonText({ own, output, ofUndo }: AppReason): string {
   return `${line}\n${first && `${first}\n`}${undo}`;
 }
 
-/** Long paths and addresses are shortened first, because the words around them are the cause and the cure. */
+/**
+ * Shortens a line to `reasonBytesMax`. Long paths and addresses are cut first, because the words around them
+ * give the cause and the remedy.
+ */
 function shortened(line: string): string {
   let excess = utf8Bytes(line).length - reasonBytesMax;
   const fitted = line.replace(/\S+/g, (word) => {
@@ -61,8 +70,8 @@ function shortened(line: string): string {
 }
 
 /**
- * The two parts of an opened text. With `tell_leader` and a command that printed nothing, Grove's words stand
- * in for the output.
+ * Splits a decrypted reason into Grove's words and the command's output. With `tell_leader` and a command
+ * that printed nothing, Grove's words stand in for the output.
  */
 export function readReason(
   text: string,
@@ -79,7 +88,7 @@ interface ReasonPlace {
   readonly app: string;
 }
 
-/** Null for an unusable key. */
+/** Encrypts a reason for the leader. Returns null if the leader's key is unusable. */
 export function sealReason(
   text: string,
   place: ReasonPlace,
@@ -90,8 +99,8 @@ export function sealReason(
 }
 
 /**
- * Null for a reason that was sealed for another key. The text comes from a member, and may have any
- * character.
+ * Decrypts a reason, or returns null if it was sealed for another key. The text comes from a member, and may
+ * contain any character.
  */
 export function openReason(text: string, place: ReasonPlace, own: Recipient): string | null {
   const plain = openSealed(text, contextOf(place), own);

@@ -43,7 +43,10 @@ export type RelayEvent =
   | { readonly type: 'membership.changed'; readonly membership: RelayMembership }
   | { readonly type: 'grove.left' }
   | Greeting
-  /** `loss`: the link broke, or the peer stops or leaves the grove; null when it ended in good order. */
+  /**
+   * `loss` is set if the link broke, or if the peer stops or leaves the grove. It is null if the link was
+   * closed in good order.
+   */
   | { readonly type: 'link.gone'; readonly linkId: string; readonly loss: Omit<LostLink, 'fp'> | null }
   /** The peer got no link, because its program is too old. */
   | { readonly type: 'peer.refused'; readonly fingerprint: string; readonly now: number }
@@ -59,18 +62,23 @@ export type RelayEvent =
   /** This node's own report; null when nothing has changed. */
   | { readonly type: 'report.made'; readonly report: Report | null; readonly now: number }
   /**
-   * The node may report again; a burst of publishes has paused, or lasted too long; the last report is old.
+   * The timers of pacing. In this order: the node may report again, a burst of publishes has paused, a burst
+   * has lasted too long, and the heartbeat is due.
    */
   | { readonly type: 'report.due' | 'pause.due' | 'burst.due' | 'pulse.due' }
   | { readonly type: 'relay.due'; readonly holdings?: Holdings | undefined }
-  /** Look for unconfirmed reports; the leader may flood its own again; save the received ones. */
+  /**
+   * The timers of routing and evidence. In this order: look for unconfirmed reports, let the leader flood its
+   * report again, and save the received reports.
+   */
   | { readonly type: 'watch.due' | 'telling.due' | 'save.due' };
 
 export const relayTimes = { ...pacingTimes, ...routingTimes, ...evidenceTimes };
 
 export function initialRelay({ fingerprint, known }: Pick<RelayFacts, 'fingerprint' | 'known'>): RelayState {
   const own = known.get(fingerprint);
-  // After a restart, the members that the last report names as lost have not been linked since.
+  // After a restart, the members that the node's last report names as lost still count as lost, because none
+  // has linked since.
   const lost = own === undefined ? [] : lostLinksOf(own);
   const parts = { pacing: idlePacing, routing: idleRouting, evidence: noEvidence };
   return { fingerprint, membership: null, links: [], rank: null, known, lost, isDegraded: false, ...parts };
@@ -145,7 +153,8 @@ const handlers: { [Event in RelayEvent as Event['type']]: Handler<Event> } = {
     routing.sendOwn(report);
   },
   'relay.due': ({ state, pacing, routing }, { holdings }) => {
-    // With a route found, the next report can name the right upstream.
+    // The last report was made without a route to the leader. Now that there is one, report again to name the
+    // right upstream.
     if (routing.handOn(holdings)?.process && state.evidence.lackedRoute) pacing.request('change');
   },
   'watch.due': ({ routing }) => routing.watch(),
@@ -174,15 +183,15 @@ function changeMembership({ state, pacing, routing, evidence }: Turn, membership
 
 function hear({ state, pacing, routing, evidence }: Turn, verified: ReportsVerified): void {
   const { linkId, reports, batch, recounting = [], now } = verified;
-  // A node that hands on the leader's report in a batch takes the leader for a member: its rank is towards
-  // another leader.
+  // Ignore the rank of a node that hands on the leader's report in a batch. That node takes our leader for an
+  // ordinary member, so its rank is the distance to another leader.
   const message = batch === undefined ? verified : { ...verified, leaderCount: null };
   const leader = state.membership?.leaderFingerprint;
   if (leader === undefined) return;
   const known = (author: string) => state.known.get(author)?.report;
   const from = state.links.find((link) => link.linkId === linkId);
-  // The upstream neighbour now reaches the leader through this node, and two members must not vouch for each
-  // other.
+  // The upstream neighbour now reaches the leader through this node. Report again to choose another upstream,
+  // because two members must not vouch for each other.
   if (batch !== undefined && evidence.isUpstream(from)) pacing.request('change');
   routing.hearNumbers(message);
   const taken = batch === undefined ? reports : reports.filter(({ fingerprint }) => fingerprint !== leader);
@@ -200,8 +209,8 @@ function hear({ state, pacing, routing, evidence }: Turn, verified: ReportsVerif
 
 // g[impl report.conflicts]
 /**
- * Members whose key two processes use, as this node saw it (`own`), as others report it, or as their reports
- * show it.
+ * Returns the members whose key is used by two processes. This node may have seen that itself (`own`), other
+ * members may report it, or the member's own reports may show it.
  */
 export function conflictsOf(
   known: RelayState['known'],

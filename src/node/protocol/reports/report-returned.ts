@@ -7,10 +7,13 @@ import type { Json, ReportFacts } from '../types.ts';
 import type { ReportFields } from './report-attachments.ts';
 
 export interface ReturnedMachine {
-  /** Twelve digits of the fingerprints of the replaced machine, and of the member that has its label now. */
+  /**
+   * The first twelve digits of the replaced machine's fingerprint. `successor` has those of the member that
+   * has its label now.
+   */
   readonly former: string;
   readonly successor: string;
-  /** When it was refused, by the wall clock of the node that refused it. */
+  /** When the replaced machine was refused, by the wall clock of the node that refused it. */
   readonly atMs: number;
 }
 
@@ -22,7 +25,7 @@ export function returnedRow({ former, successor, atMs }: ReturnedMachine): Json 
   return [former, successor, Math.floor(atMs / 1_000)];
 }
 
-/** Leaves out what has another form. */
+/** Reads the field `returned`, and skips malformed rows. */
 export function returnedIn(report: Pick<ReportFacts, 'seq'>): readonly ReturnedMachine[] {
   const { returned }: ReportFields = report;
   return Array.isArray(returned) ? returned.slice(0, returnedMachinesMax).flatMap(readRow) : [];

@@ -48,18 +48,24 @@ export interface RoutingState {
   /** Authors whose reports are to be handed on. */
   readonly outbox: readonly string[];
   readonly handed: readonly HandedBatch[];
-  /** By author, the link over which the newest report was handed on last. */
+  /** For each author, the link over which its newest report was last handed on. */
   readonly ways: ByFingerprint<string>;
   /** Whether the timers `relay` and `watch` run. */
   readonly isSending: boolean;
   readonly isWatching: boolean;
-  /** Count of the leader's report that was the newest when a neighbour last asked the leader for another. */
+  /**
+   * The count of the leader's report that was the newest when a neighbour last asked the leader for a newer
+   * one.
+   */
   readonly askedCount: number;
-  /** Whether this node has stepped back since the leader's report gave it its rank. */
+  /**
+   * Whether this node has raised its rank to use a neighbour that is farther from the leader, since the
+   * leader's last report set the rank.
+   */
   readonly hasSteppedBack: boolean;
   /**
-   * On the leader: it rests after a flood, with a newer report `pending`, or `asked` for one. The timer
-   * `telling` ends the rest.
+   * The state of the leader's flooding. After a flood the leader is `resting`. Meanwhile a newer report may
+   * be `pending`, or a member may have `asked` for one. The timer `telling` ends the rest.
    */
   readonly flood: 'idle' | 'resting' | 'pending' | 'asked';
   /** The leader's report that this node sent last. */
@@ -70,29 +76,40 @@ export interface RoutingState {
 export interface HandedBatch {
   readonly linkId: string;
   readonly batch: number;
-  /** By author, the count of the report. */
+  /** The count of each report in the batch, keyed by its author. */
   readonly counts: { readonly [fingerprint: string]: number };
-  /** `late`: the time for the answer is over, and another neighbour has been given the reports. */
+  /**
+   * How long the batch has waited. `late` means that the time for a confirmation is over, and that the
+   * reports were given to another neighbour.
+   */
   readonly age: 'new' | 'due' | 'late';
-  /** With the chunks that the link may have to carry for these reports. */
+  /** The size of the batch, including the chunks that the link may have to carry for its reports. */
   readonly bytes: number;
-  /** Periods of the watch since the batch was sent, or since its link last confirmed another. */
+  /**
+   * How many periods of the timer `watch` have passed since the batch was sent, or since its link last
+   * confirmed another batch.
+   */
   readonly periods: number;
 }
 
-/** Of one link. This fills a megabit at a round trip of a second. */
+/**
+ * The most unconfirmed bytes on one link. This is enough to fill a line of one megabit with a round trip of
+ * one second.
+ */
 const unconfirmedBytesMax = 128 * 1_024;
 /**
- * For so many unconfirmed bytes a link gets another period of the watch: a slow line with a backlog is not a
- * dead one.
+ * Each time its unconfirmed batches grow by this many bytes, a link gets one more period of the timer
+ * `watch`. A slow line with a backlog is then not taken for a dead one.
  */
 const bytesPerPeriod = 2 * shortLineBytesMax;
 
-/** Milliseconds. */
+/** The times of the routing of reports, in milliseconds. */
 export const routingTimes = {
-  /** Between two floods of the leader's report, which take a line on every link of the grove. */
+  /**
+   * The rest between two floods of the leader's report. Each flood sends a line over every link of the grove.
+   */
   leaderRest: 60_000,
-  /** Between two floods that members ask for. */
+  /** The shorter rest before a flood that a member has asked for. */
   answerRest: 1_000,
   /** Reports wait this long for others to share a line with. */
   relay: 100,
@@ -131,7 +148,10 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     return link;
   }
 
-  /** Sends a new neighbour the leader's report, and the question that the leader has not answered yet. */
+  /**
+   * Sends a new neighbour the leader's report, and any request for a newer one that the leader has not
+   * answered yet.
+   */
   greet(link: RelayLink): void {
     this.#floodOver(link);
     if (this.state.askedCount === this.#leaderReport?.report.count) this.#ask([link]);
@@ -140,9 +160,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.lost-links]
   /**
-   * A site whose only link is back still holds the report that names its hub as lost. If that were the site's
-   * last word, the hub's report of its death would read as a broken link between two running members. Returns
-   * whether such a report was withdrawn.
+   * Withdraws this node's waiting report when its only link comes back, and returns whether it did. That
+   * report still names the hub as lost. If it were the site's last report, the leader would take the hub's
+   * report of the site's death for a broken link between two running members.
    */
   withdrawOwn(regainedPeer: string): boolean {
     const { fingerprint, membership, links } = this.facts;
@@ -161,8 +181,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.resend]
   /**
-   * Confirmed reports may have been lost with the peer's process, also when a link to its next process
-   * replaced this link.
+   * Queues again the reports that were recently handed on over a link that has ended. Even confirmed ones may
+   * have been lost with the peer's process, also if a link to its next process has replaced this link.
    */
   resend({ linkId, fingerprint }: RelayLink, lostMs: number | null): void {
     const { known, membership } = this.facts;
@@ -183,15 +203,19 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     this.facts.links = links.map((link) => ({ ...link, leaderCount: 0, rank: 0 }));
     const direct = links.find(({ fingerprint }) => fingerprint === membership?.leaderFingerprint);
     this.facts.rank = isLeading(this.facts) ? 0 : direct === undefined ? null : 1;
-    // On the new leader the waiting reports have arrived. It empties its outbox, because it has no next hop,
-    // and would confirm no batch.
+    // If this node is the new leader, its waiting reports have reached their goal. It empties its outbox,
+    // because it has no next hop, and would confirm no batch while reports wait.
     if (isLeading(this.facts)) Object.assign(this.state, { outbox: [], handed: [] });
-    // The new leader's only report may have arrived before the payload of its first term.
+    // Flood the new leader's report now, because its only report may have arrived before the payload of its
+    // first term.
     if (direct !== undefined) this.#flood(direct.linkId);
   }
 
   // g[impl terms.keys-handed-on]
-  /** A new leader needs the public keys of members that are off, and only their reports have them. */
+  /**
+   * Hands all known reports on to a new leader. It needs the public keys of the members that are off, and
+   * only their reports have those keys.
+   */
   handOnKnown(): void {
     const { known, membership, fingerprint } = this.facts;
     const authors = [...known].map(([author]) => author);
@@ -212,7 +236,10 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // What a neighbour sends.
 
-  /** Takes the numbers of a message: the sender's rank, its batch, a confirmation, a question. */
+  /**
+   * Handles the numeric fields of a message: the sender's rank, its batch number, a confirmation, and a
+   * request for a newer report of the leader.
+   */
   hearNumbers({ linkId, rank, leaderCount, batch, confirms, asks, now }: ReportsVerified): void {
     if (leaderCount !== null) this.#change(linkId, { leaderCount, rank, isSilent: false });
     if (batch !== undefined) {
@@ -229,7 +256,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
    */
   relay({ linkId, rank, leaderCount, batch, repeated }: ReportsVerified, fresh: readonly string[]): void {
     const leader = this.facts.membership?.leaderFingerprint ?? '';
-    // A node that starts again knows the leader's report from its disk, and has no rank yet.
+    // A restarted node has the leader's report from its disk but no rank, so even a known report sets its
+    // rank.
     const setsRank = fresh.includes(leader) || (leaderCount !== null && this.facts.rank === null);
     if (setsRank && !isLeading(this.facts)) {
       this.facts.rank = rank + 1;
@@ -237,7 +265,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
       this.outputs.push({ do: 'leader-heard' });
       this.#flood(linkId);
     }
-    // A neighbour repeats a report when the link that first carried it has ended.
+    // Repeated reports in a batch are handed on too, because a neighbour repeats a report when the link that
+    // first carried it has ended.
     const authors = batch === undefined ? fresh : [...fresh, ...repeated];
     this.#takeBack(authors);
     this.#queue(authors.filter((author) => author !== leader));
@@ -247,8 +276,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.reminder]
   /**
-   * Sends the newest known reports of these authors back towards them, because no node takes reports under
-   * lower counts. The leader gets its own newest report from every member that opens a link.
+   * Sends the newest known reports back towards authors that have lost their count, because no node accepts a
+   * report with a lower count. The leader needs no reminder, since every member that opens a link sends the
+   * leader its own newest report.
    */
   remind(linkId: string, authors: readonly string[]): void {
     const members = authors.filter((author) => author !== this.facts.membership?.leaderFingerprint);
@@ -257,8 +287,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   }
 
   /**
-   * Sends a reminder to the author, or to every neighbour, because one of them handed on the author's last
-   * report.
+   * Passes a reminder on to its author. Without a link to the author it goes to every neighbour, because one
+   * of them handed on the author's last report.
    */
   passReminder(author: string, from: string): void {
     const others = this.facts.links.filter(({ linkId }) => linkId !== from);
@@ -270,8 +300,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl terms.key-place] g[impl healing.dismissed]
   /**
-   * A member queues its report. The leader floods it, after the pause between floods unless the report is
-   * urgent.
+   * Sends this node's own report. A member queues it for the next hop. The leader floods it, but waits for
+   * the rest between floods to end unless the report is urgent.
    */
   sendOwn(report: Report): void {
     const { flood, flooded } = this.state;
@@ -300,7 +330,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   }
 
   #floodOver({ linkId }: RelayLink): void {
-    // A newer report on one new link of the leader would be relayed over every link of the grove.
+    // The leader sends the report that it flooded last. A newer one, even on a single new link, would be
+    // relayed over every link of the grove.
     const report = (isLeading(this.facts) ? this.state.flooded : null) ?? this.#leaderReport?.report;
     if (report === undefined || this.facts.rank === null) return;
     this.state.flooded = report;
@@ -314,7 +345,7 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
    *
    * A question can be lost on a dead link, or reach a hub before that hub has a link with the leader. So each
    * link carries it once, including links that open later. Otherwise the reports would wait for minutes, and
-   * their running authors count as off.
+   * their authors would count as off although they run.
    */
   #ask(over: readonly RelayLink[]): void {
     const asks = this.#leaderReport?.report.count;
@@ -357,9 +388,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.relay]
   /**
-   * Hands waiting reports to the next hop, if there is one, and returns its link. It confirms the received
-   * batches also while their reports wait for a slow line: otherwise every site behind a hub would send its
-   * report again.
+   * Hands the waiting reports to the next hop, if there is one, and returns its link. Received batches are
+   * confirmed even while their reports wait for a slow line, because otherwise every site behind a hub would
+   * send its report again.
    */
   handOn(holdings: Holdings | undefined): RelayLink | undefined {
     this.state.isSending = false;
@@ -396,8 +427,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     let [taken, lines] = [0, 0];
     const chunks = new Set<string>();
     do {
-      // A full link whose batches are all late gets an empty one. Its peer may have lost their numbers, and
-      // would never confirm them.
+      // A full link whose batches are all late is sent an empty batch. Its peer may have lost the numbers of
+      // the earlier ones, and would otherwise never confirm them.
       const authors = room > 0 ? outbox.slice(taken, taken + reportsEntriesMax) : [];
       const entries = fillLine(authors.map((author) => this.facts.known.get(author)?.report));
       taken += entries.length;
@@ -428,7 +459,7 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     this.#change(linkId, { isSilent: false });
     const ofLink = this.#handedOver(linkId);
     if (!ofLink.some(({ batch }) => batch <= confirms)) return;
-    // The link works, so its later batches are on their way, and their time begins anew.
+    // The link works, so its later batches are on their way, and their time-outs start again.
     const underWay = ofLink.filter(({ batch }) => batch > confirms);
     this.state.handed = [
       ...this.state.handed.filter((handed) => handed.linkId !== linkId),
@@ -437,7 +468,7 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     if (underWay.length > 0) this.#keepWatch();
     const late = ofLink.filter(({ age }) => age === 'late');
     if (late.length === 0) return;
-    // The same reports wait for another neighbour, which no longer needs them.
+    // The late reports were also queued for another neighbour, which is no longer necessary.
     const isIn = (batches: readonly HandedBatch[], author: string, count: number) =>
       batches.some(({ counts }) => counts[author] === count);
     this.state.outbox = this.state.outbox.filter(
@@ -449,8 +480,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   }
 
   /**
-   * Takes reports that came back out of the sent batches. The neighbour's confirmation may only mean that it
-   * returned them to this node.
+   * Removes reports that have come back to this node from the batches that it sent. The neighbour's
+   * confirmation of those batches may only mean that it returned the reports.
    */
   #takeBack(authors: readonly string[]): void {
     const back = new Set(authors);
@@ -502,13 +533,13 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.step-back]
   /**
-   * Without a neighbour nearer to the leader, this node takes the rank after the nearest of those that have
-   * the leader's newest report. Neighbours that handed on to this node learn the new rank before reports come
-   * back to them.
+   * Raises this node's rank when no neighbour is nearer to the leader. The new rank is one above that of the
+   * nearest neighbour which has the leader's newest report. Neighbours that handed reports to this node learn
+   * the new rank before reports come back to them.
    *
-   * It does so once for each report of the leader. While the leader is off, the neighbours step back too, and
-   * each further step would send all waiting reports to and fro again. A node that loses a second route asks
-   * the leader for a new report instead.
+   * A node steps back only once for each report of the leader. While the leader is off, the neighbours step
+   * back too, and each further step would send all waiting reports to and fro again. A node that loses a
+   * second route asks the leader for a new report instead.
    */
   #stepBack(): RelayLink | undefined {
     if (this.facts.rank === null || isLeading(this.facts) || this.state.hasSteppedBack) return undefined;
@@ -547,7 +578,7 @@ function bytesOf(batches: readonly HandedBatch[]): number {
   return batches.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-/** As many reports as fit one line; the first always does. */
+/** Returns as many of the reports as fit in one line. The first one always fits. */
 function fillLine(reports: readonly (Report | undefined)[]): readonly Report[] {
   const entries: Report[] = [];
   const chunks = new Set<string>();

@@ -14,13 +14,13 @@ export interface MachineFacts {
   readonly kernel: string;
   readonly arch: string;
   readonly memoryBytes: number;
-  /** Of the disk of the data directory. */
+  /** The size of the disk that holds the data directory. */
   readonly diskBytes: number;
   readonly diskFreeBytes: number;
   readonly uptimeSeconds: number;
 }
 
-/** `path` is one of `count` files. */
+/** A number of files, with the path of one of them as an example. */
 export interface SomeFiles {
   readonly path: string;
   readonly count: number;
@@ -34,14 +34,14 @@ export interface Repair extends SomeFiles {
 
 export interface SiteFacts {
   readonly machine: MachineFacts | null;
-  /** The newest first. */
+  /** The repairs of the node's apps, with the newest first. */
   readonly repairs: readonly Repair[];
 }
 
 const repairShownMs = 7 * 24 * 60 * 60_000;
 const mebibyte = 1_048_576;
 const textCharactersMax = 64;
-/** The dates that follow from a report must have four digits in their year. */
+/** The uptime is limited so that the dates computed from it have a year of four digits. */
 const uptimeSecondsMax = 2 ** 30;
 
 export function withFile(files: SomeFiles | undefined, path: string): SomeFiles {
@@ -66,7 +66,7 @@ export function repairRow({ app, path, count, atMs }: Repair): Json {
   return [app, shortPath(path), count, Math.floor(atMs / 1_000)];
 }
 
-/** Leaves out what has another form. */
+/** Reads the facts about the machine and the repairs from a report, and skips whatever is malformed. */
 export function siteFactsOf(report: Pick<ReportFacts, 'seq'>): SiteFacts {
   const { machine, repaired }: ReportFields = report;
   return {

@@ -24,11 +24,16 @@ export interface StatusLine {
 
 const prefix = 'status: ';
 const statusCharactersMax = 120;
-/** With their seal, and in base64, so many bytes fit an attachment. */
+/**
+ * The most bytes of status lines that still fit in an attachment once they are sealed and encoded in base64.
+ */
 const linesBytesMax = 11_900;
 
 // g[impl report.status]
-/** The rest of the last line that begins with `status: `, uncut, so that secrets can still be found in it. */
+/**
+ * Finds the last line that begins with `status: `, and returns the rest of it. The text is not shortened yet,
+ * so that secrets can still be found in it.
+ */
 export function statusIn(output: string): string | undefined {
   const rest = output
     .split('\n')
@@ -37,13 +42,16 @@ export function statusIn(output: string): string | undefined {
   return rest?.trim() ? rest : undefined;
 }
 
-/** A line as it is sent and shown. Secrets must be hidden before, because the cut may split one. */
+/**
+ * Shortens a status line to the form in which it is sent and shown. The caller must hide secrets first,
+ * because the cut may split one.
+ */
 export function statusText(text: string): string {
   const shown = printable(text.trim().replaceAll('\t', ' '), statusCharactersMax);
   return [...shown].length > statusCharactersMax ? printable(shown, statusCharactersMax - 1) : shown;
 }
 
-/** Seals as many of the lines as fit. Null for an unusable key. */
+/** Encrypts as many of the lines as fit for the leader. Returns null if the leader's key is unusable. */
 export function sealStatus(
   lines: readonly StatusLine[],
   author: string,
@@ -62,14 +70,14 @@ export function sealStatus(
   return sealFor(leaderKey, utf8Bytes(`[${rows.join()}]`), contextOf(author), sealing);
 }
 
-/** Null for a report without status lines. */
+/** Returns a report's sealed status lines, or null if it has none. */
 export const sealedStatusOf = attachmentReader('status', ({ sealed }) =>
   typeof sealed === 'string' ? sealed : null,
 );
 
 /**
- * Empty for lines that were sealed for another key. They come from a member, so a row of another form is left
- * out.
+ * Decrypts a member's status lines, and skips malformed rows. Returns no lines if they were sealed for
+ * another key.
  */
 export function openStatus(sealed: string, author: string, own: Recipient): readonly StatusLine[] {
   const plain = openSealed(sealed, contextOf(author), own);

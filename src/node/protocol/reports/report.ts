@@ -64,7 +64,8 @@ export function readReport(value: Json): Report | null {
   if (!isListOf(lost, reportLostMax, isLostMember) || !isListOf(problems, reportProblemsMax, isCode))
     return null;
   if (!isObject(apps) || ![apps.followed, apps.waiting, apps.failing].every(isCount)) return null;
-  // The canonical form has the same fields in another order, and so the same length.
+  // The report is measured as plain JSON, which is as long as the canonical form because only the order of
+  // the fields differs.
   const report = value as unknown as Report;
   return utf8Length(reportText(report)) <= reportBytesMax ? report : null;
 }

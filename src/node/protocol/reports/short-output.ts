@@ -2,24 +2,29 @@
  * Shortens what a program has printed, and keeps its error.
  *
  * The end of an output is seldom the error: Node, Ruby, PHP and Java print the stack after it, and systemd
- * starts a dying service again and again. So lines are chosen by their worth, and keep their order. The
- * patterns only rank lines: of an unknown kind of output, the end remains. Secrets must be hidden before,
+ * starts a dying service again and again. So the most useful lines are chosen, and keep their order. The
+ * patterns only rank lines, so an unknown kind of output keeps its end. The caller must hide secrets first,
  * because a cut may split one.
  */
 import { utf8Bytes } from '../encoding/bytes.ts';
 
-/** Bounds the work of the patterns. */
+/** The patterns see only this many characters of a line, which limits their work. */
 const judgedCharactersMax = 500;
-/** A shorter piece of a line says nothing. */
+/** A line is not cut to fewer bytes than this, because a shorter piece says nothing. */
 const pieceBytesMin = 40;
 
-/** What the journal writes before each line, and Ruby before an error. */
+/**
+ * Matches the prefix that the journal writes before each line, and the one that Ruby writes before an error.
+ */
 const lead = /^(\w{3} [ \d]\d \d\d:\d\d:\d\d \S+ \S+:( |$))?(\S+:\d+:in [`'][^']*': )?/;
 const colours = /\p{Cc}\[[\d;]*m/gu;
 const pythonFrame = /^\s+File ".*", line \d+/;
-/** The line before it names the function. */
+/** Matches the line of a Go stack frame that names the file. The line before it names the function. */
 const goFrame = /^\s*\S+\.(go|s):\d+( \+0x\w+.*)?$/;
-/** Stands for the middle of a very long output. The lines beside it are pieces, perhaps of a secret. */
+/**
+ * Matches the mark that replaces the middle of a very long output. The lines beside it are cut, and may hold
+ * pieces of a secret.
+ */
 const gap = /^\[… \d+ bytes left out …\]$/;
 const noise = [
   /^[\s^~{}[\],]*$/,
@@ -33,7 +38,10 @@ const noise = [
   /^(Start(ed|ing)|Stopp(ed|ing)|Failed to start) \S+\.service/,
   /^\S+\.service: (Scheduled|Failed with|Consumed|Deactivated|Start request|.*status=1\/FAILURE)/,
 ];
-/** Surest first: an exception, the label of an error, a word of failure. */
+/**
+ * The patterns that show an error, from the surest to the least sure: an exception, a label such as `error:`,
+ * and a word of failure.
+ */
 const errorSigns = [
   /(Error|Exception)( \[\w+\])?(: |\)$)|Exception$|^(Caused by: )?(\w+(\.|::))+[A-Z]\w+: |^Exception in thread|^panic: |panic(ked at| serving) |\(\w+(::\w+)+\)$/,
   /\b(error|fatal|panic|emerg)[:\]"]/i,
@@ -42,16 +50,16 @@ const errorSigns = [
 
 interface Line {
   readonly text: string;
-  /** Without the lead. */
+  /** The line without the prefix that `lead` matches. */
   readonly message: string;
-  /** The index of its sign of an error, or -1. */
+  /** The index of the first of `errorSigns` that the line matches, or -1. */
   readonly sign: number;
-  /** A stack frame, or a line that comes again later. */
+  /** Whether the line is part of a stack trace, or is repeated later. */
   readonly isNoise: boolean;
 }
 
 // g[impl report.short-output]
-/** For a log: stack frames and repeated lines stay as far as there is room. */
+/** Shortens an output for a log. Stack frames and repeated lines stay as far as there is room. */
 export function shortOutput(output: string, bytesMax: number): string {
   if (utf8Bytes(output).length <= bytesMax) return output;
   const lines = linesOf(output);
@@ -60,7 +68,7 @@ export function shortOutput(output: string, bytesMax: number): string {
     : endOf(output, bytesMax);
 }
 
-/** For a message: an output that does not fit loses all stack frames and repeated lines. */
+/** Shortens an output for a message. If it does not fit, it loses all stack frames and repeated lines. */
 export function errorExcerpt(output: string, bytesMax: number, linesMax = bytesMax): string {
   if (utf8Bytes(output).length <= bytesMax && output.split('\n').length <= linesMax) return output;
   const lines = linesOf(output).map((line) => ({ ...line, text: line.message }));
@@ -69,8 +77,8 @@ export function errorExcerpt(output: string, bytesMax: number, linesMax = bytesM
 }
 
 /**
- * Keeps each message once, and none that `shown` has: a service that systemd starts again logs its error
- * again.
+ * Drops repeated lines, and those that `shown` already has. A service that systemd restarts logs the same
+ * error each time.
  */
 export function withoutRepeats(output: string, shown: string): string {
   const seen = new Set(linesOf(shown).map(({ message }) => message));
@@ -98,8 +106,8 @@ function linesOf(output: string): readonly Line[] {
 }
 
 /**
- * The last of the surest errors, the last line, the line that may continue that error, other errors, and then
- * the rest from its end.
+ * Chooses the lines that fit, in this order of priority: the last of the surest errors, the last line, the
+ * line that may continue that error, the other errors, and then the remaining lines from the end.
  */
 function choose(lines: readonly Line[], bytesMax: number, linesMax: number): string {
   const backwards = lines.toReversed();
@@ -115,7 +123,8 @@ function choose(lines: readonly Line[], bytesMax: number, linesMax: number): str
     const spared = line === error && line !== last ? utf8Bytes(`${last?.text}\n`).length : 0;
     const share = room - 1 - Math.min(spared, Math.floor(bytesMax / 4));
     const fits = utf8Bytes(line.text).length <= share;
-    // A piece of a frame would no longer look like one.
+    // A stack frame is not cut unless it is very long, because a piece of it would no longer be recognised as
+    // a frame.
     const mayCut = share >= pieceBytesMin && (!line.isNoise || line.text.length > judgedCharactersMax);
     if (chosen.size === linesMax || !(fits || mayCut)) break;
     const text = fits ? line.text : (line.sign >= 0 ? withoutMiddle : endOf)(line.text, share, 0.8);

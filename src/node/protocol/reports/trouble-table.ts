@@ -1,17 +1,20 @@
 /**
- * What each trouble of an app means: for the commands that wait, for a trial, and for the leader's advice.
+ * What each trouble of an app means for the commands that wait, for a trial, and for the leader's advice.
  *
- * What must always hold: a rule about several codes is a column here, and no list in another file. A member
- * can report only a code that has a row here.
+ * What must always hold: a rule about several codes is a column of this table, and never a list in another
+ * file. A member can report only a code that has a row here.
  */
 
-/** The `--wait` of a command that changes values, and that of the three commands with these names. */
+/**
+ * The kind of command that waits with `--wait`. `change` is any command that changes values, and the others
+ * are the commands of those names.
+ */
 type WaitKind = 'change' | 'retry' | 'restart' | 'rollout';
 
 interface TroubleMeaning {
   /**
-   * `busy`: it may end by itself at any moment. `waiting`: it ends at a time that the report names. `stuck`:
-   * somebody has to act.
+   * How the trouble ends. A `busy` one may end by itself at any moment, a `waiting` one ends at a time that
+   * the report names, and a `stuck` one needs an operator.
    */
   readonly outcome: 'busy' | 'waiting' | 'stuck';
   /** The app has failed, or has refused what it was given. Any other trouble only delays it. */
@@ -21,14 +24,14 @@ interface TroubleMeaning {
    * cause.
    */
   readonly isRefusal?: true;
-  /** Every good change passes through it. */
+  /** Every successful change passes through this state. */
   readonly isRoutine?: true;
   /**
-   * The change has not begun, so a trial counts neither time nor setbacks. The member bounds the wait itself,
-   * with another code.
+   * The change has not begun, so a trial counts neither time nor setbacks. If the wait lasts too long, the
+   * member reports another code.
    */
   readonly isBeforeChange?: true;
-  /** Only an app that has passed its last change has it, unless another trouble says otherwise. */
+  /** An app has this trouble only after its last change has passed, unless another trouble says otherwise. */
   readonly isAfterChange?: true;
   /** The app runs nothing yet, so a trial learns nothing from it. */
   readonly isIdle?: true;
@@ -38,8 +41,8 @@ interface TroubleMeaning {
    */
   readonly ends?: readonly WaitKind[];
   /**
-   * `skipped`: the member does not restart the app. `unaffected`: the trouble holds back only the grove's
-   * changes.
+   * What the trouble does to a requested restart. `skipped` means that the member does not restart the app.
+   * `unaffected` means that the trouble holds back only the grove's changes.
    */
   readonly restart?: 'skipped' | 'unaffected';
   /** The narrowest command of the leader that ends the trouble, once its cause is gone. */
@@ -49,7 +52,7 @@ interface TroubleMeaning {
 // g[impl report.troubles]
 // biome-ignore format: a table, with one code a line
 const troubleTable = {
-  // A report names its waits in this order.
+  // A report lists the reasons why its apps wait in the order of these rows.
   'on-probation':         { outcome: 'busy',  isRoutine: true },
   'awaits-app':           { outcome: 'busy',                   restart: 'unaffected', isBeforeChange: true },
   'window-closed':        { outcome: 'waiting',                restart: 'unaffected', isBeforeChange: true },
@@ -88,7 +91,7 @@ export type TroubleCode = keyof typeof troubleTable;
 /** A code as it was read from a report, which a newer program may have written. */
 export type ReportedCode = string & { readonly isReported: true };
 
-/** An unknown code counts as busy. */
+/** Looks up what a trouble means. An unknown code counts as busy. */
 export function meaningOf({ code }: { readonly code: string }): TroubleMeaning {
   return troubleTable[Object.hasOwn(troubleTable, code) ? (code as TroubleCode) : 'changing'];
 }

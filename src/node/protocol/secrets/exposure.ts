@@ -17,13 +17,16 @@ export interface Exposure {
   readonly fingerprint: string;
   readonly label: string;
   readonly couldRead: readonly string[];
-  /** This node missed payloads, in which the member may have become a reader of these. */
+  /** The secrets that the member may have been able to read in payloads that this node missed. */
   readonly mayHaveRead: readonly string[];
-  /** For a member that stays: the number of the payload with which it left a group. */
+  /**
+   * The number of the payload with which the member left a group. Set only for a member that stays in the
+   * grove.
+   */
   readonly leftAtSeq?: number;
   /**
-   * For a former leader or standby, in place of the two lists: this node's last payload with that role, and
-   * its first without.
+   * Set for a former leader or standby, in place of the two lists. It has the last payload on this node in
+   * which the member had that role, and the first in which it did not.
    */
   readonly role?: { readonly heldAtSeq: number; readonly endedAtSeq: number };
 }
@@ -34,13 +37,13 @@ export interface AwaitedSecret {
   readonly label: string;
   readonly app: string;
   readonly name: string;
-  /** A version with the value that the app runs with instead; null when the app has never worked. */
+  /** A version that has the value with which the app still runs, or null if the app has never worked. */
   readonly runsSeq: number | null;
 }
 
 /**
- * The secrets of all levels by their place, which also has the secret under trial. The key of the grove's
- * secret is its name.
+ * Groups the secrets of all levels by their place, so that a secret under trial is listed with the one that
+ * it would replace. The key for a secret of the whole grove is just its name.
  */
 export function secretsByKey(payload: Payload): ReadonlyMap<string, readonly SealedValue[]> {
   return groupedBy(allSecrets(payload), secretKey);
@@ -56,13 +59,14 @@ export function describeSecretKey(payload: Payload, key: string): string {
 }
 
 // g[impl secret.exposure-recorded]
-/** For each member that `before` lists and `after` does not. Empty when `after` has no secrets. */
+/** Returns what each member that `after` removes could read. The list is empty if `after` has no secrets. */
 export function exposuresOf(before: Payload, after: Payload): readonly Exposure[] {
   const secrets = allSecrets(after);
   if (secrets.length === 0) return [];
   const staying = new Set(after.members.map(({ fp }) => fp));
   const removed = before.members.filter(({ fp }) => !staying.has(fp));
-  // Unless this node has missed a payload, a secret whose readers are untouched had no removed one.
+  // Skip the unchanged secrets whose readers all stay, because no removed member could read them. That holds
+  // only if this node has missed no payload.
   const kept = new Set(isNextVersion(before, after) ? levelSecrets(before) : []);
   const touched = secrets.filter(
     (secret) => !kept.has(secret) || secret.for?.some(({ fp }) => !staying.has(fp)),
@@ -72,7 +76,10 @@ export function exposuresOf(before: Payload, after: Payload): readonly Exposure[
 }
 
 // g[impl secret.left-group]
-/** For each member that stays, and has left a group with secrets that it knows or may know. */
+/**
+ * Returns the exposure of each member that stays in the grove, but has left a group whose secrets it knows or
+ * may know.
+ */
 export function groupExposuresOf(before: Payload, after: Payload): readonly Exposure[] {
   const secrets = levelSecrets(after);
   if (secrets.length === 0 || before.groups === after.groups) return [];
@@ -95,8 +102,9 @@ export function groupExposuresOf(before: Payload, after: Payload): readonly Expo
 
 // g[impl secret.former-roles]
 /**
- * One record for each member whose role as leader or standby ends with `after`. The role opens every secret,
- * so the record has numbers and no names: a stolen leader could unset a secret that a recovery brings back.
+ * Returns a record for each member whose role as leader or standby ends with `after`. That role can open
+ * every secret, so the record has version numbers instead of names. A list of names could be incomplete,
+ * because a stolen leader could unset a secret that a recovery brings back.
  */
 export function roleExposuresOf(before: Payload, after: Payload): readonly Exposure[] {
   const staying = leaderAndStandbys(after);
@@ -130,7 +138,8 @@ function judgeSecrets(
   const [labelsBefore, labelsAfter] = [before, after].map(
     ({ members }) => new Map(members.map(({ fp, label }) => [fp, label])),
   );
-  // Only a machine that has replaced another one gets an own secret that had another reader.
+  // A member's own secret can have had another reader only if this machine has replaced another one, or if
+  // the leaders have changed.
   const isOnlyOwners = ({ on = '' }: SealedValue) =>
     hasSameLeaders && labelsBefore?.has(on) === true && labelsBefore.get(on) === labelsAfter?.get(on);
   return secrets.map((secret) => {
@@ -158,7 +167,10 @@ export function secretKey(secret: SealedValue): string {
   return secret.on === undefined ? secret.name : placeKey(secret);
 }
 
-/** A value that came with a payload without the member, or later, was never sealed for that member. */
+/**
+ * Whether the secret was set before the payload that removes a member. A value that came with that payload or
+ * later was never sealed for the member.
+ */
 export function isSetBefore(secret: Secret, removal: Pick<Payload, 'seq'>): boolean {
   return secret.seq < removal.seq;
 }

@@ -8,21 +8,25 @@ import { decodedBytes, writtenForms } from '../encoding/quoting.ts';
 import { readRecord, textsInRecord } from '../payload/records.ts';
 
 export const secretMark = '[secret]';
-/** Number of lines of a multi-line secret, such as a private key, that are hidden one by one. */
+/** At most this many lines of a multi-line secret, such as a private key, are also hidden one by one. */
 const secretLinesMax = 512;
 /** A shorter line of a multi-line secret, such as a brace, is too common in other text to be hidden there. */
 export const secretLineCharactersMin = 8;
 /**
- * A template writes each field of a secret record by itself. A shorter one, such as a prefix length, is no
- * password.
+ * The fields of a secret record are hidden one by one, because a template writes them separately. A field
+ * with fewer characters than this, such as a prefix length, is not a password.
  */
 const secretFieldCharactersMin = 4;
 /**
- * Any password of four letters is valid base64, and its three bytes would be found in other text by chance.
+ * A secret's decoded form is hidden only if it has at least this many bytes. Any password of four letters is
+ * valid base64, and its three bytes would occur in other text by chance.
  */
 const decodedBytesMin = 4;
 const tokenCharactersMin = 20;
-/** Bounds the size of a pattern. A longer secret is found only in the forms that helpers write. */
+/**
+ * A longer secret than this is found only in the forms that helpers write, which limits the size of the
+ * search pattern.
+ */
 const escapedCharactersMax = 1_024;
 
 /**
@@ -38,9 +42,10 @@ export function secretForms(secrets: readonly string[], lineCharactersMin = 1): 
 }
 
 /**
- * A secret within a longer text in base64, such as `user:password` of Basic authentication, begins at one of
- * three places of a group of bytes. For each, these are the characters that the secret alone decides, and
- * those with which the text ends if the secret does.
+ * Returns the forms of a secret inside a longer base64 text, such as the `user:password` of Basic
+ * authentication. The secret can begin at any of the three positions in a group of bytes. For each position
+ * there are two forms: the characters that depend on the secret alone, and those with which the text ends if
+ * the secret is its last part.
  */
 function base64Forms(secret: string): readonly string[] {
   const bytes = utf8Bytes(secret);
@@ -51,7 +56,7 @@ function base64Forms(secret: string): readonly string[] {
     const text = base64nopad.encode(shifted);
     const [start, end] = [Math.ceil((offset * 8) / 6), Math.floor((shifted.length * 8) / 6)];
     const inner = text.slice(start, end);
-    // The command `base64` breaks its lines.
+    // The command `base64` breaks its output into lines of 76 characters, so each of those is a form too.
     const lines = offset === 0 ? (inner.match(/.{8,76}/g) ?? []).slice(0, secretLinesMax) : [];
     return [inner, text.slice(start), ...lines];
   });
@@ -59,16 +64,17 @@ function base64Forms(secret: string): readonly string[] {
 }
 
 /**
- * The password of an address as it is written and as it is meant, and the address's tokens. Empty for a text
- * that is no address with a password.
+ * Returns the password in a URL, both as it is written and with its escapes decoded, and the URL's tokens.
+ * Returns nothing for a text that is not a URL with a password.
  */
 export function passwordsOfAddress(secret: string): readonly string[] {
   if (!/^[a-z][a-z0-9+.:-]{0,40}:\/\/\S+$/i.test(secret)) return [];
-  // The path of a webhook may have an `@`, and its port is no password.
+  // The pattern must not take a port for a password, which could happen when the path of a webhook has an
+  // `@`.
   const [, user = '', password] = /^[^/]+\/\/([^/:]*):(?!\d+\/)(.+)@/.exec(secret) ?? [];
   const fields = [...secret.matchAll(/[?&;]([\w-]{0,40}(?:pass|pwd|token|secret|key)\w{0,40})=([^&;]+)/gi)];
   if (password === undefined && !fields.some(([, name = '']) => /pass|pwd/i.test(name))) return [];
-  // Some services take a token as the user, and any password.
+  // A long user name is hidden too, because some services take a token as the user, with any password.
   const parts = [
     password ?? [],
     user.length >= tokenCharactersMin ? user : [],
@@ -114,9 +120,9 @@ export function hideSecrets(text: string, secrets: readonly string[]): string {
 }
 
 /**
- * Finds all places before it replaces any: one after the other, a form that overlaps another would leave a
- * piece of it, and a secret such as `sec` would be found in the marks. The first `cutLength` characters are
- * hidden too.
+ * Replaces these forms of secrets by a mark, and also hides the first `cutLength` characters. It finds all
+ * matches before it replaces any. Otherwise a form that overlaps another would leave a piece of it visible,
+ * and a secret such as `sec` would be found in the marks.
  */
 export function hideForms(text: string, forms: readonly string[], cutLength = 0): string {
   if (forms.length === 0) return text;
@@ -126,7 +132,8 @@ export function hideForms(text: string, forms: readonly string[], cutLength = 0)
     for (let at = text.indexOf(form); at !== -1; at = text.indexOf(form, at + form.length))
       places.push([at, at + form.length]);
     const mayBeEscaped = hasEscapes || (form.includes(' ') && text.includes('+'));
-    // A pattern is slow to compile, and the start of a form rules most forms out.
+    // The full pattern is slow to compile, so the first four characters are tried first, which rules out most
+    // forms.
     if (mayBeEscaped && form.length <= escapedCharactersMax && anySpelling(form, 4).test(text))
       for (const found of text.matchAll(anySpelling(form)))
         places.push([found.index, found.index + found[0].length]);
@@ -146,8 +153,8 @@ function anySpelling(form: string, charactersMax?: number): RegExp {
 }
 
 /**
- * A pattern for one character in an address. Programs disagree on which characters they encode, and on the
- * case of hex digits.
+ * Returns a pattern for all spellings of one character in a URL. Programs disagree on which characters they
+ * encode, and on the case of hex digits.
  */
 function spellingsOf(character: string): string {
   const code = character.charCodeAt(0);

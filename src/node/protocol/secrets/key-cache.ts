@@ -18,27 +18,33 @@ export interface OpenedSecret extends Pick<Secret, 'name' | 'kind' | 'value'> {
 }
 
 export const keyCache = {
-  /** By this node's entry among the readers, which stays the same object while other readers come and go. */
+  /**
+   * The opened secrets, keyed by this node's entry among their readers. That entry stays the same object
+   * while other readers come and go.
+   */
   opened: new WeakMap<WrappedKey, OpenedSecret>(),
   /**
-   * By the payload's entry for the grove key. Each opening gives this same object, by which `wrapped` finds
-   * its entries.
+   * The opened grove keys, keyed by the payload's entry for them. Each opening returns the same object, which
+   * `wrapped` needs to find its entries.
    */
   groveKeys: new WeakMap<SecretEntry, Uint8Array>(),
-  /** By the key of a secret and the fingerprint of a reader. */
+  /** The wrapped keys, stored under the secret's key and then under the reader's fingerprint. */
   wrapped: new WeakMap<Uint8Array, Map<string, WrappedKey>>(),
   /**
-   * A secret with its next readers. A draft that takes this object finds it printed, measured and validated
-   * already.
+   * Maps a secret to the same secret with its next readers. A draft that reuses this object finds it already
+   * printed, measured and validated.
    */
   renewed: new WeakMap<SealedValue, SealedValue>(),
   /**
    * New keys for the payload that follows this one. Changes that are prepared at the same time share them.
    */
   reserved: new WeakMap<Payload, Map<string, Uint8Array>>(),
-  /** The new keys of signed drafts. No draft takes one again: a member that it removes may have that key. */
+  /**
+   * The new keys that signed drafts have used. No later draft may use one again, because a member that it
+   * removes may have that key.
+   */
   spent: new WeakSet<Uint8Array>(),
-  /** The new value for an edit. */
+  /** The sealed value that was prepared for an edit. */
   sealed: new WeakMap<SecretEdit, SealedValue>(),
 };
 

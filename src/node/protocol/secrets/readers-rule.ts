@@ -30,21 +30,25 @@ interface ReaderChange {
 }
 
 interface GainedReaders extends ReaderChange {
-  /** The secret was for some members, and this value is for every member, also for those that join later. */
+  /**
+   * The secret was for some members, and its new value is for every member, including those that join later.
+   */
   readonly opensToAll: boolean;
 }
 
 // g[impl secret.new-readers]
 /**
- * A value is compared with the earlier value of its place, so a member that moves between two groups with a
- * secret of one name is a new reader. A value on a new place is compared with the readers of its name on all
- * levels. A new name has no new readers.
+ * Finds the members that can read a secret in `after`, and could not in `before`. A value is compared with
+ * the earlier value in its place, so a member that moves between two groups with a secret of the same name is
+ * a new reader. A value in a new place is compared with the readers of its name on all levels. A secret with
+ * a new name has no new readers.
  */
 export function gainedReaders(before: Payload, after: Payload): readonly GainedReaders[] {
   const earlier = allSecrets(before);
   if (earlier.length === 0) return [];
   const hadLed = leaderAndStandbys(before);
-  // A member that takes over with the recovery key gets no key by that.
+  // The new leader is not counted, because a member that takes over with the recovery key gains no keys by
+  // doing so.
   const leads = leaderAndStandbys(after).filter((fp) => fp !== after.leader_fp);
   const candidates = leads.every((fp) => hadLed.includes(fp))
     ? withoutSettled(before, after)
@@ -75,7 +79,10 @@ function withoutSettled(before: Payload, after: Payload): readonly SealedValue[]
   return [...secretsOf(after), ...unsettledAmong(after.members)(levelSecrets(before))(levelSecrets(after))];
 }
 
-/** One publish asks several times, and most keep these lists. */
+/**
+ * The result is cached, because one publish asks several times, and most publishes leave these lists
+ * unchanged.
+ */
 const unsettledAmong = memoized((members: Payload['members']) =>
   memoized((before: readonly SealedValue[]) =>
     memoized((after: readonly SealedValue[]) => {
@@ -86,7 +93,9 @@ const unsettledAmong = memoized((members: Payload['members']) =>
 );
 
 // g[impl secret.left-group]
-/** The members that stay, had the key of a value that stays, and are its readers no longer. */
+/**
+ * Finds the remaining members that had the key of an unchanged secret, and are no longer among its readers.
+ */
 export function lostReaders(before: Payload, after: Payload): readonly ReaderChange[] {
   const unsettled = withoutSettled(before, after).filter((secret) => secret.for !== undefined);
   if (unsettled.length === 0) return [];
@@ -102,17 +111,23 @@ export function lostReaders(before: Payload, after: Payload): readonly ReaderCha
   });
 }
 
-/** An operator asks for these changes to let a member in, or to let it lead. */
+/**
+ * The kinds of change whose purpose is to let a member in or to let it lead, so that their new readers are
+ * intended.
+ */
 const admittingKinds: readonly Change['kind'][] = ['invite', 'enrol', 'standby', 'hand-over', 'take-over'];
 
 /**
- * `admin`: an admin chose the label for this key. `reused`: a member had it before. `unknown`: the machine
- * may have chosen it.
+ * Where a member's label came from. `admin` means that an admin chose it for this key, `reused` that another
+ * member had it before, and `unknown` that the machine may have chosen it.
  */
 export type LabelOrigin = 'admin' | 'reused' | 'unknown';
 
 // g[impl secret.unasked-readers] g[impl secret.first-for-all]
-/** Why `after` must not be published; null when the change asks for every new reader. */
+/**
+ * Refuses a draft that gives a secret to a reader whom the change does not ask for. Returns null if every new
+ * reader is intended.
+ */
 export function refuseUnaskedReaders(
   before: Payload,
   after: Payload,
@@ -134,7 +149,8 @@ export function refuseUnaskedReaders(
     secrets: [...new Set(unasked.map(({ secret }) => secret.name))],
     members: [...new Set(unasked.flatMap(({ fingerprints }) => fingerprints))],
   };
-  // A forgotten --on is no guard, so that no option lifts this refusal.
+  // A secret that opens to all members probably comes from a forgotten --on. That refusal is not a guard, so
+  // that no option can lift it.
   const opened = unasked.find(({ secret, opensToAll }) => opensToAll && !namesReaders(edit, secret));
   if (opened === undefined) {
     const doubted = owners.filter(({ fp }) => !chosen.has(fp)).slice(0, doubtsMax);
@@ -150,8 +166,8 @@ export function refuseUnaskedReaders(
 
 // g[impl secret.unasked-readers]
 /**
- * Nothing takes a secret back from a member, so in a grove with groups all members get a new one only on
- * request.
+ * Refuses a new secret that names no readers in a grove with groups. A secret cannot be taken back from a
+ * member, so all members get it only on request.
  */
 export function refuseUnnamedReaders(before: Payload, after: Payload, change: Change): Refused | null {
   if (change.kind !== 'settings' || change.derivedFrom === 'history' || !after.groups?.length) return null;
@@ -163,12 +179,12 @@ export function refuseUnnamedReaders(before: Payload, after: Payload, change: Ch
   return guarded('new-reader', { readers }, { secrets });
 }
 
-/** On all levels, and on trial. */
+/** The names of the secrets on all levels and on trial. */
 export const allSecretNames = memoized(
   (payload: Payload): ReadonlySet<string> => new Set(allSecrets(payload).map(({ name }) => name)),
 );
 
-/** The labels whose doubt one refusal explains. */
+/** The most doubtful labels that one refusal explains. */
 const doubtsMax = 3;
 
 function labelDoubt({ fp, label }: Member, origin: LabelOrigin): Wording {
@@ -204,7 +220,7 @@ function editOf(change: Change): SettingsEdit {
   return { secrets: [{ name, kind, ...(keepsReaders && readers === null ? {} : { for: readers }) }] };
 }
 
-/** Members and secrets that one sentence names, and sentences about one change. */
+/** The most members or secrets that one sentence names, and the most sentences about one change. */
 const namedMax = 10;
 
 /**
@@ -230,14 +246,15 @@ export function describeReaders(
     : sentences;
 }
 
-/** The first names in their order, and the number of the others. */
+/** Lists the first names in sorted order, and counts the others. */
 export function someOf(names: readonly string[]): string {
   return fewOf(names.toSorted(), namedMax);
 }
 
 /**
- * Fingerprints of the members that the value is for, whether or not they have its key yet. For a value under
- * trial: after the promotion. The leader and the standbys read every secret, and may be missing here.
+ * Returns the members that a secret is meant for, whether or not they have its key yet. For a secret under
+ * trial, these are its readers after the promotion. The leader and the standbys read every secret, but may be
+ * missing from the list.
  */
 export function meantReaders(payload: Payload, secret: SealedValue): readonly string[] {
   const { on } = secret;
@@ -255,9 +272,10 @@ export function isForAll(payload: Payload, secret: SealedValue): boolean {
 }
 
 /**
- * A value that moved, as to a member's replacement, keeps its sealed text. The readers that a trial names
- * hold for its own values, which keep its number, and not for a value that aborts the trial or is set beside
- * it.
+ * Makes a function that finds the earlier values with which a secret's readers are compared. A value that has
+ * moved, for example to a member's replacement, is recognised by its ciphertext. The readers that a trial
+ * names count only for the trial's own values, which carry its number. They do not count for a value that
+ * aborts the trial or is set beside it.
  */
 function earlierValuesAmong(
   earlier: readonly SealedValue[],
@@ -276,5 +294,5 @@ function earlierValuesAmong(
   };
 }
 
-/** Many secrets share the list of a group or of all members. */
+/** The set is cached for each list, because many secrets share the list of a group or of all members. */
 const setOf = memoized((list: readonly string[]): ReadonlySet<string> => new Set(list));

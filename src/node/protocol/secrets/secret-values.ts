@@ -17,7 +17,7 @@ import { decodeHex } from '../encoding/hex.ts';
 import { membersMax } from '../limits.ts';
 import type { ParamKind, WrappedKey } from '../types.ts';
 
-/** The name in the context of the key that all members share. No param can have it. */
+/** The name under which the grove key, which all members share, is wrapped. No param can have this name. */
 export const groveKeyName = '*';
 
 const encoder = new TextEncoder();
@@ -34,7 +34,7 @@ export const valueKeyBytes = 32;
 /** Characters of a wrapped key in base64url: the ephemeral key, the key and the tag. */
 export const wrappedKeyCharacters = Math.ceil(((hpkeKeyBytes + valueKeyBytes + 16) * 4) / 3);
 
-/** Whose key is wrapped for what. */
+/** The grove and the secret that a wrapped key is bound to. */
 export interface KeyPlace {
   readonly groveId: string;
   /** The name of the secret, or `groveKeyName`. */
@@ -53,7 +53,10 @@ interface Recipient {
 }
 
 // g[impl secret.wrap]
-/** Wraps one key for several members, in their order. `sealing`: a library, or 32 fresh random bytes. */
+/**
+ * Wraps one key for several members, and returns the results in the same order. `sealing` is a crypto
+ * library, or 32 fresh random bytes.
+ */
 export function wrapKeys(
   key: Uint8Array,
   recipients: readonly Recipient[],
@@ -87,7 +90,10 @@ function contextOf(recipient: string, { groveId, secret }: KeyPlace): Uint8Array
   return concatBytes(wrapDomain, canonicalBytes(context));
 }
 
-/** By Ed25519 key. The leader and each standby are readers of every site's secret. */
+/**
+ * Caches the Montgomery form of each Ed25519 key. The same keys are needed many times, because the leader and
+ * each standby read every site's secret.
+ */
 const converted = new Map<string, Uint8Array>();
 
 function montgomery(publicKeys: readonly string[]): readonly Uint8Array[] {
@@ -98,8 +104,8 @@ function montgomery(publicKeys: readonly string[]): readonly Uint8Array[] {
 }
 
 /**
- * Ed25519 keys in Montgomery form, u = (1 + y) / (1 - y). One division serves all of them, because it takes
- * longer than the rest of wrapping a key.
+ * Converts Ed25519 keys to Montgomery form, u = (1 + y) / (1 - y). All keys share one batched inversion,
+ * because an inversion takes longer than the rest of wrapping a key.
  */
 function convertKeys(publicKeys: readonly string[]): readonly Uint8Array[] {
   if (publicKeys.length === 0) return [];
@@ -119,7 +125,7 @@ function convertKeys(publicKeys: readonly string[]): readonly Uint8Array[] {
   return points.map((y, index) => Fp.toBytes(Fp.mul(Fp.add(Fp.ONE, y), inverses[index] ?? Fp.ZERO)));
 }
 
-/** What is authenticated with a value. */
+/** The data that is authenticated together with a secret's value. */
 interface ValuePlace {
   readonly groveId: string;
   readonly name: string;
@@ -127,7 +133,7 @@ interface ValuePlace {
 }
 
 // g[impl secret.value]
-/** `salt`: 32 fresh random bytes. */
+/** Encrypts a secret's value. `salt` must be 32 fresh random bytes. */
 export function sealSecretValue(value: string, key: Uint8Array, place: ValuePlace, salt: Uint8Array): string {
   assert(salt.length === saltBytes, 'a salt has 32 bytes');
   const text = encoder.encode(value);
@@ -138,7 +144,10 @@ export function sealSecretValue(value: string, key: Uint8Array, place: ValuePlac
   return encodeBase64url(concatBytes(salt, cipherOf(key, salt, place).encrypt(padded)));
 }
 
-/** Null when it was sealed with another key, for another place, or altered. */
+/**
+ * Decrypts a secret's value. Returns null if it was sealed with another key or for another place, or if it
+ * was altered.
+ */
 export function openSecretValue(sealed: string, key: Uint8Array, place: ValuePlace): string | null {
   const bytes = decodeBase64url(sealed);
   if (bytes === null || bytes.length < saltBytes) return null;

@@ -22,12 +22,15 @@ export interface OwnKey {
   readonly publicKey: string;
   readonly fingerprint: string;
   readonly agree: Agree;
-  /** Default: the plain one. */
+  /** The crypto library to seal with. By default it is the one in plain JavaScript. */
   readonly sealing?: Sealing | undefined;
 }
 
 // g[impl secret.entries]
-/** The entries that this program understands. Others are stored and forwarded with the payload. */
+/**
+ * Returns the entries of `secrets` that this program understands. Any others are still stored and forwarded
+ * with the payload.
+ */
 export function readSecrets(list: Json | undefined, membersCount: number): readonly SecretEntry[] {
   if (!Array.isArray(list) || list.length === 0) return [];
   const entries: SecretEntry[] = [];
@@ -112,7 +115,10 @@ const digestsWith = memoized(
   (_keys: GroveKey) => new Map<string, { readonly text: string; readonly digest: string }>(),
 );
 
-/** Cached by name, because the grove key has an entry for each member and seldom changes. */
+/**
+ * Returns the digest of a secret that all members share. It is cached by name, because it covers the grove
+ * key, which has an entry for each member and seldom changes.
+ */
 function sharedDigest(secret: Secret, keys: GroveKey): string {
   const [known, text] = [digestsWith(keys).get(secret.name), JSON.stringify(secret)];
   const digest = known?.text === text ? known.digest : digestOf(secret, keys);
@@ -139,8 +145,8 @@ export function changedSecrets(
 }
 
 /**
- * Stands in `for` in place of a wrapped key while the leader lacks the reader's public key. It has the form
- * of one, because the signed form requires a key for each reader.
+ * The placeholder for a wrapped key in `for`, while the leader lacks the reader's public key. It looks like a
+ * wrapped key, because the signed form requires one for each reader.
  */
 export const pendingKey = 'A'.repeat(wrappedKeyCharacters);
 
@@ -148,7 +154,10 @@ export const keyIsAwaited =
   'is a secret whose key this node has not received yet: the leader sends it within a minute of hearing this node';
 
 // g[impl secret.open]
-/** The value for a member, or why it cannot have it, to end a sentence that begins with the param. */
+/**
+ * Decrypts a secret of the grove. A refusal says why this node cannot open it, as the end of a sentence that
+ * begins with the param's name.
+ */
 export function openSecret(payload: Payload, name: string, own: OwnKey): Result<string, string> {
   const secret = secretsOf(payload).find((entry) => entry.name === name);
   if (secret === undefined) return { ok: false, reason: 'is no secret of the grove any more' };
@@ -209,7 +218,7 @@ export function openWith(groveId: string, { name, kind, value }: Secret, key: Ui
   return openSecretValue(value, key, { groveId, name, kind });
 }
 
-/** The key that seals the value of the secret. */
+/** Unwraps the key with which the secret's value is sealed. */
 export function openKey(
   groveId: string,
   secret: Pick<Secret, 'name' | 'for'>,

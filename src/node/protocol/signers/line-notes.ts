@@ -2,7 +2,10 @@
 import { reportedSigners, type ShownSigners, shownSigners, signersText } from './reported-signers.ts';
 import type { SignerList } from './signer-list.ts';
 
-/** The leader does not offer the keys that it sees in signatures: a stolen leader would offer its own. */
+/**
+ * This warning does not suggest the keys that the leader sees in signatures, because a stolen leader would
+ * suggest its own.
+ */
 export const noSignerNote =
   'The grove has signed apps, and this line trusts no signer: name their keys with --signer, unless the machines list them already.';
 

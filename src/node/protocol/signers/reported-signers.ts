@@ -9,10 +9,10 @@ import { isCount, isObject } from '../encoding/strict-json.ts';
 import type { Json } from '../types.ts';
 import type { SignerList } from './signer-list.ts';
 
-/** A type and no interface, so that it counts as JSON. */
+/** A list of signers in a report. This is a type, because an interface would not count as JSON. */
 export type ReportedSigners = {
   readonly count: number;
-  /** Of all keys, whatever their order and names. */
+  /** A digest of all keys, which does not depend on their order or their names. */
   readonly digest: string;
   /** The beginnings of the first fingerprints, without `SHA256:`. */
   readonly keys: readonly string[];
@@ -34,7 +34,7 @@ export function reportedSigners({ serial, keys }: SignerList): ReportedSigners {
   };
 }
 
-/** Null for a field of the wrong form. */
+/** Reads the signers in a report, or returns null if the field is malformed. */
 export function readReportedSigners(value: Json | undefined): ReportedSigners | null {
   if (value === undefined || !isObject(value)) return null;
   const { count, digest, keys, serial } = value;
@@ -45,7 +45,7 @@ export function readReportedSigners(value: Json | undefined): ReportedSigners | 
     : null;
 }
 
-/** A list as answers show it. */
+/** A list of signers in the form in which answers show it. */
 export type ShownSigners = {
   /** 0 for a list without a serial number. */
   readonly serial: number;
@@ -67,7 +67,7 @@ export function refusesSigner(list: ShownSigners | null, signer: string): boolea
   return !list.keys.some((start) => signer.startsWith(start));
 }
 
-/** "list 2: SHA256:…, SHA256:…". */
+/** Describes a list of signers, as in "list 2: SHA256:…, SHA256:…". */
 export function signersText({ serial, keys, keys_count }: ShownSigners): string {
   if (keys_count === 0) return 'no key';
   const more = keys_count > keys.length ? ` and ${keys_count - keys.length} more` : '';

@@ -20,9 +20,12 @@ export interface SignerKey {
    * quotes.
    */
   readonly key: string;
-  /** As `SignedApp.signer`. */
+  /** The key's fingerprint, in the same form as `SignedApp.signer`. */
   readonly fingerprint: string;
-  /** The word before the key. Absent without one, and for one that a shell would read inside quotes. */
+  /**
+   * The name that stands before the key. Absent if there is none, or if a shell would interpret it even
+   * inside quotes.
+   */
   readonly name?: string;
 }
 
@@ -37,10 +40,13 @@ export interface AppSigners extends SignerList {
   readonly problems: readonly string[];
 }
 
-/** The only name with a meaning: no other key can take this key off a machine's list. */
+/**
+ * The name of the key from the safe. It is the only name with a meaning: no other key can take this key off a
+ * machine's list.
+ */
 const safeName = 'safe';
 const serialComment = /(?:^|\s)#\s*serial[\s:]*(\d.*)$/i;
-/** Every public key begins so in base64, and is longer. */
+/** Matches the base64 of any public SSH key, which always begins with `AAAA` and is longer than this. */
 const anyKey = /AAAA[A-Za-z0-9+/]{40}/;
 
 /**
@@ -90,8 +96,8 @@ function readSignerKey(line: string): Result<SignerKey, string> {
 }
 
 /**
- * The list as lines that each have a key, for arguments and requests. The serial number ends the last one,
- * where a program that knows no serial numbers takes it for the key's comment.
+ * Writes the list with one key on each line, for arguments and requests. The serial number ends the last
+ * line, where a program that does not know serial numbers takes it for the key's comment.
  */
 export function signerLines({ serial, keys }: SignerList): string[] {
   return keys.map(({ name, key }, index) => {
@@ -111,8 +117,8 @@ export function safeKeyOf({ keys }: SignerList): string | null {
 
 // g[impl signers.own-key]
 /**
- * Why no machine takes this list when `signer` signs it, to follow "a list of signers"; null when a machine
- * may.
+ * Says why no machine accepts this list when `signer` signs it, in words that follow "a list of signers".
+ * Returns null if a machine may accept it.
  */
 export function signedListProblem(list: AppSigners, signer: string): string | null {
   const [problem] = list.problems;
@@ -123,8 +129,8 @@ export function signedListProblem(list: AppSigners, signer: string): string | nu
 
 // g[impl signers.order] g[impl signers.safe]
 /**
- * Why a machine with the list `present` does not take this one, to follow "a list of signers"; null when it
- * does.
+ * Says why a machine with the list `present` refuses the new list, in words that follow "a list of signers".
+ * Returns null if it accepts the list.
  */
 export function replacementProblem(present: SignerList, list: AppSigners, signer: string): string | null {
   const problem = signedListProblem(list, signer);

@@ -2,7 +2,7 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { decodeBase64, encodeBase64 } from '../encoding/base64.ts';
 
-/** How many strings a public key of each type consists of. The count shows a key that was cut short. */
+/** How many strings a public key of each type consists of. Counting them reveals a key that was cut short. */
 const stringsOfKeyType = new Map([
   ['ssh-ed25519', 2],
   ['ssh-rsa', 3],
@@ -17,7 +17,7 @@ export function isSshKeyType(word: string): boolean {
   return stringsOfKeyType.has(word);
 }
 
-/** Null for a key that is damaged, cut short, or of another type than it says. */
+/** Returns a key's fingerprint, or null if the key is damaged, cut short, or not of the given type. */
 export function fingerprintOfSshKey(type: string, base64: string): string | null {
   const bytes = decodeBase64(base64) ?? new Uint8Array();
   const count = stringsOfKeyType.get(type) ?? 0;
@@ -27,7 +27,7 @@ export function fingerprintOfSshKey(type: string, base64: string): string | null
   return isWhole && new TextDecoder().decode(strings[0]) === type ? sshFingerprint(bytes) : null;
 }
 
-/** As `ssh-keygen -l` prints it. */
+/** Returns a key's fingerprint as `ssh-keygen -l` prints it. */
 export function sshFingerprint(key: Uint8Array): string {
   return `SHA256:${encodeBase64(sha256(key)).replace('=', '')}`;
 }

@@ -20,8 +20,9 @@ export function otherReason(other: OtherAbortReason): AbortReason {
 
 // g[impl message.abort]
 /**
- * A reason from a peer, its text made printable; null when it has neither form. A bare word we do not know
- * is kept as another implementation's `other`, so that a reason added later still reaches the operator.
+ * Parses a peer's abort reason and makes its text printable. Returns null if the value is neither a word nor
+ * `{ other }`. An unknown word is kept as `other`, so that a reason that is added later still reaches the
+ * operator.
  */
 export function parseAbortReason(value: Json | undefined): AbortReason | null {
   if (typeof value === 'string') {

@@ -4,20 +4,26 @@
  */
 import { highestLimits, lineBytesMax } from '../limits.ts';
 
-/** The least rate, 4 kbit/s. A peer that sends more slowly counts as silent. */
+/**
+ * The lowest rate at which a payload counts as arriving, 4 kbit/s. A peer that sends more slowly counts as
+ * silent.
+ */
 export const arrivalBytesPerSecondMin = 500;
-/** A payload has begun to arrive with this many bytes. They fit into the packet that carries the greeting. */
+/**
+ * A payload counts as arriving once this many bytes have come. They fit into the packet that carries the
+ * greeting.
+ */
 export const arrivalStartBytes = 500;
 /**
- * A member asks another peer when a payload stalls this long: full queues and lost packets stop a slow line
- * for seconds.
+ * A member asks another peer when a payload has stalled for this long. The time is generous, because full
+ * queues and lost packets stop a slow line for seconds.
  */
 export const arrivalSilenceMsMax = 7_000;
 /** Interval at which the received bytes are counted. */
 export const arrivalLookMs = 1_000;
 /** Room for a payload and the lines before it. A peer that sends more is not sending the payload. */
 export const arrivalBytesMax = 2 * lineBytesMax;
-/** Longest wait for one peer, at the least rate. */
+/** The longest wait for one peer, which is the time that `arrivalBytesMax` takes at the lowest rate. */
 export const arrivalMsMax = Math.ceil(arrivalBytesMax / arrivalBytesPerSecondMin) * 1_000;
 
 /**

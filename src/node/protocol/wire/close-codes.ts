@@ -11,13 +11,13 @@ export const closeCodes = {
   shuttingDown: 7,
 } as const;
 
-/** By code: `protocolError` is `protocol_error`. */
+/** The names of the close codes in snake case, such as `protocol_error`, keyed by their numbers. */
 const names = new Map<number, string>(
   Object.entries(closeCodes).map(([name, code]) => [code, name.replace(/[A-Z]/g, '_$&').toLowerCase()]),
 );
 
 // g[impl message.close-codes]
-/** The code's word in logs and events; numbers nobody defined are shown as they are. */
+/** Returns a close code's name for logs and events. An unknown code is shown as its number. */
 export function closeCodeName(code: number): string {
   return names.get(code) ?? `code ${code}`;
 }
@@ -27,7 +27,9 @@ export function revokedReason(seq: number): string {
   return `seq=${seq}`;
 }
 
-/** Reads it back; null when a peer wrote something else. */
+/**
+ * Reads the payload's number from what `revokedReason` wrote. Returns null if the peer wrote something else.
+ */
 export function parseRevokedReason(reason: string): number | null {
   const digits = /^seq=([1-9][0-9]{0,15})$/.exec(reason)?.[1];
   const seq = Number(digits ?? Number.NaN);
@@ -40,5 +42,8 @@ export function parseRevokedReason(reason: string): number | null {
  */
 export const leavingReason = 'this node leaves the grove';
 
-/** With the code `ok`: the link has reached its age or its bytes, and its dialler replaces it. */
+/**
+ * The reason that goes with `ok` when a link has reached its limit of age or bytes, and the node that dialled
+ * it replaces it.
+ */
 export const renewReason = 'renew';

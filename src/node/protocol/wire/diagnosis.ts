@@ -25,7 +25,10 @@ import { shortOutput } from '../reports/short-output.ts';
 import type { Json, JsonObject, Result } from '../types.ts';
 
 export const diagnosisBytesMax = 16_384;
-/** The sealed output in base64, a failure, and the longest route. */
+/**
+ * The longest `diagnosis` line. It has room for the sealed output in base64, a failure, and the longest
+ * route.
+ */
 export const diagnosisLineBytesMax = 32_768;
 export const diagnosisRouteMax = 16;
 const failureCharactersMax = 512;
@@ -34,14 +37,14 @@ const challengeCharactersMax = 64;
 export const diagnoseTimeoutMsMax = 60_000;
 
 /**
- * In the place of an app, this asks about the node. It has the form of an app's name, which the message
- * requires.
+ * A request with this name in place of an app's asks about the node itself. It has the form of an app's name,
+ * which the message requires.
  */
 export const nodeItself = 'grove-diagnosis-of-the-node-itself';
 
 /**
- * In the place of an app, this asks only for the challenge, which proves that the member runs and follows
- * this leader.
+ * A request with this name in place of an app's asks only for the challenge, which proves that the member
+ * runs and follows this leader.
  */
 export const signOfLife = 'grove-sign-of-life-of-the-node';
 
@@ -51,7 +54,7 @@ export const diagnosisSteps = ['open', 'challenge', 'run', 'answer'] as const;
 export interface DiagnosisSubject {
   readonly id: string;
   readonly app: string;
-  /** Fingerprints, from the leader to the member. */
+  /** The fingerprints of the nodes on the route, from the leader to the member. */
   readonly route: readonly string[];
 }
 
@@ -74,7 +77,7 @@ export type Diagnosis = {
   readonly is_cut: boolean;
   /** Null for a command that did not start, or was killed. */
   readonly exit_code: number | null;
-  /** Such as `diagnose exited with 3`; null after exit code 0. */
+  /** How the command failed, such as `diagnose exited with 3`, or null after exit code 0. */
   readonly failure: string | null;
 };
 
@@ -83,8 +86,8 @@ const refusals = ['no-app', 'no-command', 'running', 'too-often', 'unreadable'] 
 export type DiagnosisRefusal = (typeof refusals)[number];
 export type DiagnosisResult = Result<Diagnosis, DiagnosisRefusal>;
 /**
- * On the leader. `silent`: no challenge came. `lost`: no readable answer came after it. `busy`: this node has
- * no room for the exchange, or stops.
+ * How a diagnosis ends for the leader. `silent` means that no challenge came, `lost` that no readable answer
+ * came after the challenge, and `busy` that this node has no room for the exchange or is stopping.
  */
 export type DiagnosisOutcome = Result<Diagnosis, DiagnosisRefusal | 'silent' | 'lost' | 'busy'>;
 
@@ -105,7 +108,7 @@ export function isRoute(route: Json | undefined): route is string[] {
   return route.every(isFingerprint) && new Set(route).size === route.length;
 }
 
-/** The route in the direction of this step: its author first. */
+/** Returns the route in the direction in which this message travels, beginning with its author. */
 export function pathOfStep({ step, route }: DiagnosisMessage): readonly string[] {
   return step === 'open' || step === 'run' ? route : route.toReversed();
 }
@@ -127,7 +130,7 @@ export function isSignedByAuthor(message: DiagnosisMessage, verifier: PayloadVer
   );
 }
 
-/** Equal for the messages of one exchange. */
+/** Returns a key that is the same for all messages of one exchange. */
 export function exchangeKey({ id, app, route }: DiagnosisSubject): string {
   return `${id} ${app} ${route.join()}`;
 }
@@ -150,7 +153,10 @@ export function withFailedRun(diagnosis: string, output: string): string {
     : `${diagnosis.trimEnd()}\n${failedRunTitle}\n${printed}\n`.trimStart();
 }
 
-/** Cuts the texts to their bounds. Secrets must be hidden before, because a cut may split one. */
+/**
+ * Cuts the output and the failure to their limits. The caller must hide secrets first, because a cut may
+ * split one.
+ */
 export function boundedDiagnosis({ output, is_cut, exit_code, failure }: Diagnosis): Diagnosis {
   return {
     output: shortOutput(output, diagnosisBytesMax),
@@ -162,7 +168,8 @@ export function boundedDiagnosis({ output, is_cut, exit_code, failure }: Diagnos
 
 // g[impl diagnose.sealed]
 /**
- * The output follows a line of JSON as it is: escaped, its control characters would take six times the room.
+ * Encrypts a result for the leader. The output follows a line of JSON unescaped, because in JSON its control
+ * characters would take six times the room.
  */
 export function sealDiagnosis(
   result: DiagnosisResult,

@@ -14,11 +14,14 @@ interface FramingRefusal {
 
 interface PushedLines {
   /**
-   * Complete lines without their newlines, in order. The bytes belong to the caller; one chunk's lines may
-   * share its memory.
+   * The complete lines without their newlines, in order. The caller owns these bytes, but they may share
+   * memory with the chunk that they came from.
    */
   readonly lines: readonly Uint8Array[];
-  /** The broken limit; null while all lines are valid. Lines before the invalid one are still returned. */
+  /**
+   * The limit that a line has exceeded, or null while all lines are valid. Lines before the invalid one are
+   * still returned.
+   */
   readonly refusal: FramingRefusal | null;
 }
 
@@ -28,7 +31,7 @@ const initialCapacity = 256;
 export class LineSplitter {
   private buffer = new Uint8Array(0);
   private length = 0;
-  /** What the unfinished line may grow to, once its type was read. */
+  /** The length that the unfinished line may reach. It is raised once the line's type has been read. */
   private bytesMax = shortLineBytesMax;
   private refusal: FramingRefusal | null = null;
   private readonly capacity: () => number | undefined;
@@ -97,7 +100,10 @@ export class LineSplitter {
     return beginning;
   }
 
-  /** Doubling keeps the copying in proportion to the line, however small the pieces are. */
+  /**
+   * Grows the buffer by doubling, which keeps the copying proportional to the line's length, however small
+   * the pieces are.
+   */
   private reserve(length: number): void {
     if (length <= this.buffer.length) return;
     const capacity = Math.max(length, Math.min(this.buffer.length * 2, this.bytesMax), initialCapacity);
@@ -120,7 +126,7 @@ export class LineSplitter {
   }
 
   // g[impl read.type-early] g[impl capacity.lines]
-  /** What a line's first bytes let it grow to, now that it has this length. */
+  /** Returns the length that a line may reach, judging by the type and the capacity in its first bytes. */
   private allowance(beginning: Uint8Array, length: number): number {
     const type = peekType(beginning);
     if (type === null) return shortLineBytesMax;
@@ -128,7 +134,7 @@ export class LineSplitter {
     return lineBytesMaxOf(type, named && Math.min(named, this.capacity() ?? 0));
   }
 
-  /** Applies the same limits to a line that arrived in one piece. */
+  /** Checks the length of a line that arrived in one piece, by the same limits as for any other line. */
   private judge(line: Uint8Array): FramingRefusal | null {
     if (line.length <= shortLineBytesMax) return null;
     const bytesMax = this.allowance(line.subarray(0, shortLineBytesMax), line.length);

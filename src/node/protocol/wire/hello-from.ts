@@ -12,12 +12,12 @@ export interface Claim {
   readonly leaderKey: string | null;
   readonly role: Role;
   readonly version: VersionId;
-  /** Fingerprints of its members, ascending. The tree sends payloads to them alone. */
+  /** The fingerprints of the payload's members, in ascending order. The tree sends payloads only to them. */
   readonly members?: readonly string[];
 }
 
 // g[impl gossip.hello]
-/** Claims what is stored; a node without a grove claims nothing. */
+/** Builds a hello that claims the stored payload. A node without a grove claims version 0. */
 export function helloFrom(
   self: {
     readonly fingerprint: string;

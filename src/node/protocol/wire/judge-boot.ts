@@ -5,15 +5,16 @@ interface BootVerdict {
   /** The fingerprint's boot numbers, oldest first, to hand in the next time. */
   readonly history: readonly string[];
   /**
-   * An earlier boot number came back: a process does not return from the dead, so a second one holds the key.
+   * An earlier boot number has come back. A process that has ended cannot return, so two processes hold the
+   * key.
    */
   readonly conflict: boolean;
 }
 
 // g[impl gossip.clone]
 /**
- * Judges the boot number of a link's first hello. Announcements on a link that was greeted repeat the number
- * of their own process and are not handed in: an old link may speak once more after a restart.
+ * Judges the boot number in a link's first hello. Do not pass later hellos: they repeat the number of their
+ * own process, and one that arrives over an old link after a restart would look like a conflict.
  */
 export function judgeBoot(history: readonly string[], nonce: string): BootVerdict {
   if (history.at(-1) === nonce) return { history, conflict: false };

@@ -10,21 +10,22 @@ export interface PeerLink {
   readonly greeted: boolean;
   /** Larger for links that were established later. */
   readonly order: number;
-  /** The boot number of the peer's hello; null before it. */
+  /** The boot number in the peer's hello, or null until that hello has come. */
   readonly boot: string | null;
 }
 
 interface LinkChoice {
   /** The link to use; null while none is greeted. */
   readonly keep: string | null;
-  /** Links to close as `duplicate`, after the grace that lets the peer come to the same answer. */
+  /** The links to close as `duplicate`, after a grace period in which the peer can reach the same choice. */
   readonly close: readonly string[];
 }
 
 // g[impl message.duplicate-links]
 /**
- * Links without both hellos are neither kept nor closed. `cloned`: two processes use the peer's key. Then the
- * process that was linked first stays, because otherwise the two would replace each other's link for ever.
+ * Chooses among the greeted links, and leaves the others alone. `cloned` says that two processes use the
+ * peer's key. The process that was linked first then stays, because otherwise the two would replace each
+ * other's link for ever.
  */
 export function judgeDuplicateLinks(
   links: readonly PeerLink[],

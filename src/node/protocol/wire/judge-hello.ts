@@ -8,7 +8,7 @@ import { otherReason } from './abort-reasons.ts';
 /** The version of the protocol this implementation speaks. */
 export const protocolVersion = 2;
 
-/** Whom we follow when the hello arrives. */
+/** This node's identity, leader and grove at the time when the hello arrives. */
 export interface OurMembership {
   readonly fingerprint: string;
   readonly leaderFingerprint: string;
@@ -54,7 +54,7 @@ export function judgeHello(
     return { kind: 'abort', reason: 'grove_mismatch' };
   }
   // g[impl message.seq-regression]
-  // What it says is stored, and one process stores rising numbers only.
+  // A hello claims only what is stored, and one process never goes back to an earlier payload.
   if (isLater(versionFrom(claimed.line, claimed.our_seq), versionFrom(hello.line, hello.our_seq)))
     return { kind: 'abort', reason: 'seq_regression' };
   return { kind: 'accept' };

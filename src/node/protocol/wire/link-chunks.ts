@@ -23,10 +23,10 @@ const keptMax = 2 * reportChunksMax;
 
 // g[impl message.chunk]
 export class LinkChunks {
-  /** By digest, the least recently named first. */
+  /** The texts of the chunks by digest, with the least recently used first. */
   readonly #texts = new Map<string, string>();
 
-  /** For the sender: the `chunk` lines to send before this message. */
+  /** Returns the `chunk` lines that the sender has to send before this message. */
   linesBefore({ entries }: ReportsMessage): readonly Uint8Array[] {
     const lines: Uint8Array[] = [];
     for (const [digest, text] of entries.flatMap(carriedChunks)) {
@@ -42,7 +42,7 @@ export class LinkChunks {
     this.#add(chunkDigest(text), text);
   }
 
-  /** For the receiver: attaches the table's chunks to the message's reports. */
+  /** Completes the reports of a received message with their chunks from the table. */
   complete(message: ReportsMessage): ReportsMessage {
     if (this.#texts.size === 0) return message;
     const available = Object.fromEntries(this.#texts);
@@ -69,7 +69,10 @@ export class LinkChunks {
   }
 }
 
-/** Null for the wrong form. Only printable ASCII is sure to fit a short line when it is handed on. */
+/**
+ * Reads a `chunk` message, or returns null if it is malformed. The text must be printable ASCII, because only
+ * that is sure to fit in a short line when it is handed on.
+ */
 export function readChunk({ text }: JsonObject): ChunkMessage | null {
   const isChunk = typeof text === 'string' && text.length <= chunkCharactersMax && /^[ -~]+$/.test(text);
   return isChunk ? { type: 'chunk', text } : null;

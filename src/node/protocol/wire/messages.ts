@@ -152,8 +152,8 @@ export function parseMessage(line: Uint8Array, base: PayloadLimits = payloadLimi
 }
 
 /**
- * The verdict on what the reader of one type has returned. `fields` is what the refusal of a malformed
- * message names.
+ * Turns what the reader of one message type has returned into a verdict. `fields` are the fields that the
+ * refusal of a malformed message names.
  */
 function resultOf(
   type: LineMessage['type'],
@@ -170,7 +170,10 @@ function headOf(type: 'version' | 'set-aside', capacityBytes: number | undefined
 }
 
 // g[impl message.patch]
-/** The message that a patch stands for; null when the patch does not fit the base or gives no payload. */
+/**
+ * Applies a patch to its base, and returns the `version` message that it stands for. Returns null if the
+ * patch does not fit the base, or if the result is not a payload.
+ */
 export function patchedVersion(
   { splices, signature, capacity }: PatchMessage,
   base: { readonly canonical: Uint8Array; readonly payload: JsonObject },
@@ -184,7 +187,7 @@ export function patchedVersion(
   return { type: 'version', payload, signature };
 }
 
-/** One line without its newline, fields in the documented order. */
+/** Encodes a message as one line without its newline, with the fields in the documented order. */
 export function encodeMessage(message: GroveMessage): Uint8Array {
   const line = message.type === 'version' ? encodeVersion(message) : utf8Bytes(textOf(message));
   assert(
@@ -194,7 +197,7 @@ export function encodeMessage(message: GroveMessage): Uint8Array {
   return line;
 }
 
-/** Bytes of the version line around canonical bytes. */
+/** Returns the length of the `version` line that would carry these canonical bytes. */
 export function versionLineBytes(canonical: Uint8Array, hasKey: boolean, capacityBytes?: number): number {
   const signatureBytes = ',"signature":""'.length + 128;
   const keyBytes = hasKey ? ',"leader_key":""'.length + 64 : 0;
@@ -202,8 +205,8 @@ export function versionLineBytes(canonical: Uint8Array, hasKey: boolean, capacit
 }
 
 /**
- * A version line around canonical bytes that are already there: a payload is serialised once, however many
- * peers get it.
+ * Builds a `version` line around existing canonical bytes, so that a payload is serialised only once, however
+ * many peers get it.
  */
 export function encodeVersionLine(
   canonical: Uint8Array,
@@ -222,7 +225,7 @@ export function encodeVersionLine(
 }
 
 // g[impl message.patch]
-/** A version line that tells the payload as a patch of the one with the hash `base`. */
+/** Builds a `version` line that carries the payload as a patch of the payload with the hash `base`. */
 export function encodePatchLine(
   base: string,
   splices: readonly Splice[],
@@ -273,7 +276,9 @@ function textOf(message: Exclude<GroveMessage, VersionMessage>): string {
 }
 
 // g[impl message.hello-nonce]
-/** The boot number goes out as the bare digits it is kept as: a JSON library would round large ones. */
+/**
+ * Prints a hello. The boot number is inserted as bare digits, because a JSON library would round a large one.
+ */
 function helloText(message: HelloMessage): string {
   assert(isNonce(message.nonce), 'a nonce is a whole number in decimal digits');
   const fields = JSON.stringify({

@@ -8,9 +8,9 @@ import { isCapacity } from '../limits.ts';
 const backslash = 0x5c;
 
 /**
- * The string under the top-level key `type`, or null when these bytes do not hold all of it in plain ASCII.
- * Other keys may come first, and their values may have a `type` of their own. So the scan skips strings, and
- * counts brackets to know the top level.
+ * Returns the string under the top-level key `type`, or null if these bytes do not hold all of it in plain
+ * ASCII. Other keys may come first, and their values may have a `type` of their own. So the scan skips
+ * strings, and counts brackets to know when it is at the top level.
  */
 export function peekType(beginning: Uint8Array): string | null {
   let depth = 0;
@@ -31,7 +31,7 @@ export function peekType(beginning: Uint8Array): string | null {
       }
       case '{':
       case '[':
-        // The value of `type` is no string, or the whole line is a list.
+        // The value of `type` is not a string, or the whole line is a list.
         if (expectsType || (depth === 0 && letter === '[')) return null;
         depth += 1;
         expectsKey = depth === 1;
@@ -64,7 +64,10 @@ export function peekCapacity(beginning: Uint8Array): number | undefined {
   return isCapacity(bytes) ? bytes : undefined;
 }
 
-/** Null for text with escapes or beyond ASCII: no type is spelled so. */
+/**
+ * Decodes a short ASCII string. Returns null for one with escapes or other characters, because no type is
+ * spelled that way.
+ */
 function plainText(bytes: Uint8Array, start: number, end: number): string | null {
   const piece = bytes.subarray(start, end);
   if (piece.length > 64 || piece.some((byte) => byte === backslash || byte >= 0x80)) return null;

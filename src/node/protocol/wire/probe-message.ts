@@ -3,14 +3,14 @@ import type { JsonObject } from '../types.ts';
 
 export interface ProbeMessage {
   readonly type: 'probe';
-  /** Chosen by the node that asks, and repeated in the answer. */
+  /** An id that the asking node chooses, and that the answer repeats. */
   readonly id: number;
-  /** Only in the answer: whether the new connection was made. */
+  /** Whether the new connection was made. Only the answer has this field. */
   readonly reached?: boolean;
 }
 
 // g[impl message.probe]
-/** Null when a field is not as it must be. */
+/** Reads a `probe` message, or returns null if it is malformed. */
 export function readProbe({ id, reached }: JsonObject): ProbeMessage | null {
   if (typeof id !== 'number' || id < 0) return null;
   if (reached === undefined) return { type: 'probe', id };

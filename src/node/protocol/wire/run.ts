@@ -19,12 +19,12 @@ import { isRoute } from './diagnosis.ts';
 
 /** A node forgets a question after this time. */
 export const runAnswerMsMax = 60_000;
-/** 64 KiB with their head and seal, in base64. */
+/** The longest body of a message: 64 KiB of data with its header and seal, in base64. */
 export const runBodyCharactersMax = 88_064;
 export const runLineBytesMax = runBodyCharactersMax + 2_048;
 /**
- * The turns between `order` and `stop` carry input and output. `route` goes first, and tries whether the
- * member answers.
+ * The numbers of the special turns. `route` goes first, and tests whether the member answers. The turns
+ * between `order` and `stop` carry input and output.
  */
 export const runTurns = { route: 0, challenge: 1, order: 2, stop: 0xff_ff_ff_ff } as const;
 
@@ -33,7 +33,7 @@ export interface RunMessage {
   readonly step: 'ask' | 'answer' | 'refusal';
   readonly id: string;
   readonly turn: number;
-  /** Fingerprints, from the leader to the member. */
+  /** The fingerprints of the nodes on the route, from the leader to the member. */
   readonly route: readonly string[];
   readonly body: string;
   /** The public key of the signer: the first or last node of the route. */
@@ -52,7 +52,7 @@ export function readRun(value: JsonObject): RunMessage | 'unknown' | null {
   return { type: 'run', step, id, turn, route, body, key, signature };
 }
 
-/** The route in the direction of this message: its author first. */
+/** Returns the route in the direction in which this message travels, beginning with its author. */
 export function pathOfRun({ step, route }: RunMessage): readonly string[] {
   return step === 'ask' ? route : route.toReversed();
 }

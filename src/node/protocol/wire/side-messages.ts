@@ -1,7 +1,7 @@
 /**
- * The messages beside gossip. A wire sends each message type directly to its own actor, as the event
- * `TYPE.heard`. A row gives a message its parser, its bound, and the name of its actor. A node without that
- * actor drops the message.
+ * The messages that are not part of gossip. A wire sends each of these types directly to its own actor, as
+ * the event `TYPE.heard`. A row of the table gives a message its parser, its length limit, and the name of
+ * its actor. A node without that actor drops the message.
  */
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { readEnrolment } from '../joining/passed-enrolment.ts';
@@ -15,7 +15,7 @@ interface Row {
   readonly actor: string;
   /** Never throws. Null for a malformed message, and `unknown` for a step of a later release. */
   readonly read: (value: JsonObject) => object | 'unknown' | null;
-  /** What the refusal of a malformed message names. */
+  /** The fields that the refusal of a malformed message names. */
   readonly fields: string | null;
   readonly lineBytesMax: number;
 }
