@@ -232,6 +232,17 @@ describe("a change for a token's empty group", () => {
     expect(await apply({ set: [port('eighty', 'shops')] })).toBe('refused-value');
   });
 
+  it("is refused too if another group, or an own value of another param, hides the mistake from the group's members", async () => {
+    const { office, till, apply } = await groveWithToken();
+    await office.run('invite', 'ab'.repeat(32), 'shop', '--group', 'shops', '--group', 'pilots');
+    expect(await apply({ set: [port('8081', 'shop')] })).toBe('passed');
+    expect(await apply({ set: [till('[0-9]{4}')] })).toBe('refused-value');
+    const unset = ['shop', 'shops'].map((on) => ({ name: 'port', on }));
+    expect(await apply({ set: [port('80'), port('8081', 'pilots')], unset })).toBe('passed');
+    expect(await apply({ set: [port('eighty')] })).toBe('refused-value');
+    expect(await apply({ set: [port('8082', 'pilots'), till('\\d+')] })).toBe('passed');
+  });
+
   // g[verify trial.unreached]
   it('is refused if its trial would try a failed value on nobody, and so is a later token', async () => {
     const { office, id, apply } = await groveWithToken();
@@ -252,4 +263,17 @@ describe("a change for a token's empty group", () => {
     await office.run('token', 'withdraw', id);
     expect(await apply({ set: [port('eighty', 'shops')] })).toBe('passed');
   });
+});
+
+// g[verify trial.unreached]
+it('stops the `invite` of a machine that would be the first to get a failed value of the grove', async () => {
+  const [office] = (await groveOf()) as Two;
+  await office.run('set', 'port', '80', '--on', 'office');
+  await office.run('set', 'port', '666');
+  const failed = [{ name: 'port', digest: sha256Hex(utf8Bytes('666')), trial: 2, reason: 'till failed' }];
+  office.served.store.keepNotes(trialsNote.of({ plan: null, failed }));
+  const machine = { fingerprint: 'ab'.repeat(32), label: 'shop' };
+  expect(await guardsAt(office, '/grove/invite', machine)).toBe('failed-value');
+  await office.run('unset', 'port');
+  expect(await guardsAt(office, '/grove/invite', machine)).toBe('passed');
 });

@@ -45,7 +45,7 @@ type Entry = Value | Place;
 /** The values that have failed on trial, and that members would get without another one. */
 export function failedOnTrial(review: Review): readonly Verdict[] {
   const { node, wanted, edit, before, after, changes, options } = review;
-  if (!changes.some((one) => 'name' in one || 'group' in one)) return [];
+  if (changes.length === 0) return [];
   const names = new Set(node.system.failures().map(({ name }) => name));
   if (names.size === 0) return [];
   // A replaced machine and a renamed group only take their values along.
