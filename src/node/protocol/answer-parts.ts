@@ -43,8 +43,10 @@ export type MissingSecret = {
   readonly kind: string;
   readonly group?: string;
   readonly member?: KnownKey;
-  /** Null: every member. */
+  /** The secret's readers, or null for every member. */
   readonly for: readonly KnownKey[] | null;
-  /** False: the new grove lacks the value. True: some of its readers cannot open it yet. */
+  /**
+   * If false, the new grove lacks the value. If true, it has the value, but some readers cannot open it yet.
+   */
   readonly is_carried: boolean;
 };

@@ -165,7 +165,7 @@ function labeledKdf(mac: Hmac, id: Uint8Array) {
   return {
     extract: (salt: Uint8Array, label: string, input: Uint8Array) =>
       mac(salt, concatBytes(version, id, encoder.encode(label), input)),
-    /** At most 32 bytes: the first block of HKDF-Expand. */
+    /** Expands to at most 32 bytes, because only the first block of HKDF-Expand is computed. */
     expand: (key: Uint8Array, label: string, info: Uint8Array, length: number) => {
       const labeled = concatBytes(Uint8Array.of(0, length), version, id, encoder.encode(label), info);
       return mac(key, concatBytes(labeled, Uint8Array.of(1))).subarray(0, length);

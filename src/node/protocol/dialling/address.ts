@@ -13,12 +13,12 @@ export type AddressKind =
   | 'multicast'
   | 'broadcast'
   | 'unspecified'
-  /** IPv6 forms with an IPv4 address inside that nothing routes. */
+  /** An IPv6 address that embeds an IPv4 address in a form that no network routes. */
   | 'reserved';
 
 export interface Address {
   readonly family: 4 | 6;
-  /** Canonical text, without brackets. */
+  /** The IP address in canonical form, without brackets. */
   readonly ip: string;
   readonly port: number;
   readonly kind: AddressKind;

@@ -19,9 +19,9 @@ import { normalisePeerAddress, parseNamedAddress } from './named-address.ts';
 type AddressSource = 'configured' | 'verified' | 'hint';
 
 /**
- * Whether an address can be dialled. `dialled`: a dial of this node reached the member there. `marked`: a
- * hint says that a dial did. `source`: it is known only as the source of an inbound link, and may be the
- * mapping of a NAT.
+ * What is known about whether an address can be dialled. `dialled` means that a dial of this node reached the
+ * member there, and `marked` that a hint says another node's dial did. `source` means that the address is
+ * known only as the source of an inbound link, and may be the mapping of a NAT.
  */
 type AddressReach = 'dialled' | 'marked' | 'source';
 
@@ -59,7 +59,7 @@ export interface BookRow {
   readonly unsteady: number;
   /** The last error, printable, as operators see it. */
   readonly lastError: string | null;
-  /** The dial under way is to replace another link. */
+  /** The running dial is a trade, so its link will replace another link. */
   readonly trading: boolean;
   /** The direction of the newest open link to this member, or null if there is no link. */
   readonly direction: 'inbound' | 'outbound' | null;

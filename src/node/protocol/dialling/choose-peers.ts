@@ -24,7 +24,7 @@ interface PeersView {
     readonly says?: Pick<PeerEntry, 'links' | 'metered' | 'dialled'>;
   };
   readonly listensOnLoopback: boolean;
-  /** The latest time known from events, RFC 3339 UTC. */
+  /** The present time as far as the dial loop knows it from its events, in RFC 3339 UTC. */
   readonly at: string;
   readonly random: RandomState;
 }

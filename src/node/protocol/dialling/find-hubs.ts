@@ -63,7 +63,8 @@ function ownAddressOf({ addresses }: BookRow, fingerprint: string): string | und
     ({ address, from }) =>
       from === fingerprint && !isPrivateAddress(address) && parseNamedAddress(address) === null,
   );
-  // Most machines behind NAT have a public IPv6 address behind a firewall.
+  // Prefer an IPv4 address, because most machines behind NAT have a public IPv6 address that a firewall
+  // blocks.
   return (direct ?? advertised.find(({ address }) => !address.startsWith('[')) ?? advertised[0])?.address;
 }
 

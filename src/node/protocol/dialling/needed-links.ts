@@ -76,7 +76,8 @@ export function missesOwnLinks(view: LinksView): boolean {
 function dependsOnUs({ metered }: LinksView, row: BookRow | undefined): boolean {
   if (row === undefined || (metered && row.direction !== 'inbound')) return false;
   if (row.links !== null) return row.links < (metered ? 2 : linksMin);
-  // A restarted hub may have dialled the peer, through the NAT mapping of its earlier link.
+  // The link may be outbound although the peer is behind NAT, because a restarted hub can dial through the
+  // NAT mapping of the peer's earlier link.
   return (row.direction === 'inbound' || hasReach(row, 'source')) && !hasReach(row, 'dialled');
 }
 

@@ -41,7 +41,7 @@ interface PlannedDial {
   readonly fingerprint: string;
   /** The addresses to dial, in the order in which their attempts start. */
   readonly targets: readonly PeerTarget[];
-  /** The link is to replace another one. */
+  /** The dial is a trade, so its link will replace another link. */
   readonly trading: boolean;
 }
 

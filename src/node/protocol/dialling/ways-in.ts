@@ -115,7 +115,7 @@ export function openWaysIn({ waysIn, book, linked, fingerprint: own }: WaysView)
 }
 
 // g[impl dial.ways-in]
-/** Whether the node has to use its ways in. */
+/** Whether the node has lost its grove, and has to ask at its ways in for an introduction. */
 export function isLost(view: WaysView): boolean {
   if (openWaysIn(view).length === 0 || isLinkedWithAll(view)) return false;
   return missesLeader(view);

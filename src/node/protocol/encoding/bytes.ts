@@ -2,7 +2,6 @@
 
 const encoder = new TextEncoder();
 
-/** Concatenates byte arrays into a new array. */
 export function joinBytes(pieces: readonly Uint8Array[]): Uint8Array {
   let length = 0;
   for (const piece of pieces) length += piece.length;

@@ -338,7 +338,7 @@ export function isCount(value: unknown): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
 }
 
-/** Sequence numbers begin at 1. */
+/** Whether a value is a valid sequence number. These begin at 1. */
 export function isSeq(value: unknown): value is number {
   return isCount(value) && value >= 1;
 }

@@ -42,8 +42,8 @@ export function openLink(
 
 // g[impl gossip.fresh]
 /**
- * Links to new peers start eager, since a new peer may be nearer to the leader. Links to known peers start
- * lazy.
+ * Chooses the push mode for a new link. Links to new peers start eager, since a new peer may be nearer to the
+ * leader. Links to known peers start lazy.
  */
 function firstMode(turn: Turn, fingerprint: string, isKnown: boolean): PushMode {
   const source = turn.source()?.fingerprint;
@@ -128,7 +128,10 @@ export function replaceLink(
 }
 
 // g[impl gossip.graft]
-/** When the eager link that brings payloads is gone, another one is grafted at once. */
+/**
+ * Forgets a link that has closed. If it was the eager link that brought the payloads, another link is grafted
+ * at once.
+ */
 export function forgetLink(turn: Turn, linkId: string): void {
   const gone = turn.link(linkId);
   if (gone === undefined) return;

@@ -18,7 +18,6 @@ export interface Offer {
   readonly patch: { readonly base: string; readonly lineBytes: number } | null;
 }
 
-/** The tree's state for one link. */
 export interface TreeLink {
   readonly linkId: string;
   readonly fingerprint: string;
@@ -74,14 +73,14 @@ export interface Announcer {
  */
 export interface Search {
   readonly wanted: VersionId;
-  /** The announcers that have not been asked yet, in the order of their announcements. */
+  /** The announcers that are still to be asked, in the order of their announcements. */
   readonly announcers: readonly Announcer[];
   readonly asked: Announcer | null;
 }
 
 export interface TreeState {
   readonly fingerprint: string;
-  /** The process's boot number. */
+  /** The boot number of this node's process. */
   readonly boot: string;
   /**
    * A payload whose line is longer than this is announced before it is sent, unless the link was grafted or

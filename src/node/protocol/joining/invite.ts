@@ -24,7 +24,7 @@ export interface Invite {
   readonly leader_fp: string;
   /** 64 hex digits; null in an invite given as ADDR INVITER_FP LEADER_FP. */
   readonly leader_key: string | null;
-  /** Null when not known yet. */
+  /** The grove's id, or null if it is not known yet. */
   readonly grove_id: string | null;
   /**
    * The public recovery key, as 64 hex digits. It lets the new member verify a recovery if the leader's key

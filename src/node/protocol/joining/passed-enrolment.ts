@@ -109,7 +109,10 @@ export function readEnrolment(value: JsonObject): EnrolmentMessage | 'unknown' |
   return isSigned ? { type, step, id, answer, signature } : null;
 }
 
-/** The leader's key is signed too, so that one leader cannot show the request to another. */
+/**
+ * Returns the bytes that a machine signs for its request. They include the leader's key, so that one leader
+ * cannot show the request to another.
+ */
 function requestBytes(request: string, leaderKey: string): Uint8Array {
   return signedBytes(signatureDomains.enrolRequest, utf8Bytes(leaderKey + request));
 }

@@ -173,8 +173,8 @@ function nameRecoveryKey(current: Payload, key: string, signer: TermsSigner): Su
 }
 
 /**
- * The new issue number invalidates earlier takeovers by standbys that do not know the recovery key, because
- * members that know it refuse their payloads.
+ * Adds the recovery key, and raises the issue. That invalidates earlier takeovers by standbys that do not
+ * know the key, because members that know it refuse their payloads.
  */
 function withRecoveryKey(current: Payload, key: string, signer: TermsSigner): Succession {
   return { ...reissued(current, current.standby ?? [], signer), recovery_key: key };

@@ -152,7 +152,7 @@ export function versionOf(succession: Succession, seq: number, hash: string): Ve
 export interface TermsPins {
   /** Fingerprint of the founder; null once a recovery began the chain anew, and for a node that joins. */
   readonly founder: string | null;
-  /** 64 hex digits; null while none is known. */
+  /** The public recovery key as 64 hex digits, or null while none is known. */
   readonly recoveryKey: string | null;
 }
 

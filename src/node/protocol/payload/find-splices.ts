@@ -59,7 +59,7 @@ function changesIn(bytes: Bytes, pair: Pair): readonly Pair[] {
     changes.push(replaceUpTo(entry.base.start, entry.next.start), changesIn(bytes, entry));
     done = { base: entry.base.end, next: entry.next.end };
   }
-  // The common end may have megabytes, and is not compared again.
+  // Do not compare the common end of the two ranges again, because it may have megabytes.
   const isInCommonEnd =
     done.base >= differing.base.end && done.base - differing.base.end === done.next - differing.next.end;
   return [...changes.flat(), ...(isInCommonEnd ? [] : replaceUpTo(pair.base.end, pair.next.end))];

@@ -173,7 +173,7 @@ function leaderKeyOf(
       refuse('signature_invalid', "the leader's public key is not known and did not come with the version")
     );
   }
-  // The stored key was checked when it was stored.
+  // A key that equals the stored one needs no check, because it was checked when it was stored.
   if (sent === leaderKey) return sent;
   const problem = isHex(sent, 32) ? publicKeyRefusal(sent) : 'malformed';
   if (problem !== null) return refuse('leader_mismatch', `the leader key is refused: ${problem}`);

@@ -177,7 +177,7 @@ export function retryOf({ retries, seq, created_at }: Payload): Retry | undefine
   return retries?.find((retry) => retry.seq === seq && retry.at === created_at);
 }
 
-/** A restored leader may use a number twice, so the date is part of a request's identity. */
+/** Returns a request's id. It includes the date, because a restored leader may use a version number twice. */
 export function retryId({ seq, at }: Retry): string {
   return `${seq} ${at}`;
 }

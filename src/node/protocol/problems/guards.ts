@@ -94,7 +94,7 @@ export function isNoteInPreview({ code }: ShownGuard): boolean {
   return entries[code]?.isNoteInPreview === true;
 }
 
-/** The guard's words, how to lift it, and what that risks. */
+/** Joins a guard's message with how to lift the guard and what that risks. */
 export function guardSentence({ code, message, actions, risk }: ShownGuard): Wording {
   return say`${{ text: message, actions }}${/[.?]$/.test(message) ? '' : '.'} With \`--accept ${code}\`, ${risk}`;
 }

@@ -93,8 +93,8 @@ export function shortSpelling(command: string): string {
 }
 
 /**
- * Advice gets pasted into a shell. If a label has shell syntax or looks like an option, the fingerprint names
- * the member instead.
+ * Writes an argument as a person would type it. Advice gets pasted into a shell, so a member whose label has
+ * shell syntax or looks like an option is named by its fingerprint.
  */
 function typedWord(argument: Argument): string {
   if (typeof argument === 'string') return argument;

@@ -183,9 +183,9 @@ function withEndOf(last: KnownReport, replacedMs: number, lostMs = replacedMs): 
 
 // g[impl report.lost]
 /**
- * A report can wait at a hub for as long as the leader is away, so its arrival is no sign of life. When the
- * upstream that it names reports the author as lost, the report is older than that loss. Returns such
- * reports, dated back.
+ * Dates reports back that are older than their arrival suggests, and returns them. A report can wait at a hub
+ * for as long as the leader is away, so its arrival is no sign of life. If the upstream that it names reports
+ * the author as lost, the report is older than that loss.
  */
 function datedByUpstream([upstream, heard]: Row, known: RelayFacts['known']): Row[] {
   return lostLinksOf(heard).flatMap(({ fp, sinceMs }): Row[] => {

@@ -41,7 +41,10 @@ export function informedLinks(facts: RelayFacts): readonly RelayLink[] {
 }
 
 // g[impl removal.sent-nothing-else]
-/** A removed member may keep a link for a moment. It gets no reports, and is no route to the leader. */
+/**
+ * Whether the link leads to a present member. A removed member may keep its link for a moment, but gets no
+ * reports and is no route to the leader.
+ */
 export function isOfMember({ membership }: RelayFacts, link: RelayLink): boolean {
   return membership !== null && isListed(membership.members, link.fingerprint);
 }

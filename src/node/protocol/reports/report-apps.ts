@@ -94,7 +94,7 @@ export interface ListedApp {
 export type SealedReason = Pick<ListedApp, 'app' | 'sealedReason' | 'hasOwnReason' | 'tellsLeader'>;
 
 export interface ListedApps {
-  /** Apps in trouble come first. */
+  /** The member's apps, with those in trouble first. */
   readonly apps: readonly ListedApp[];
   /** How many more apps the member has beyond those that are listed. */
   readonly cutCount: number;

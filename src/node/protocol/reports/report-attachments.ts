@@ -29,7 +29,10 @@ export const attachmentBytesMax = (reportChunksMax / 2) * chunkCharactersMax;
 const digestBytes = 12;
 const digestCharacters = (digestBytes / 3) * 4;
 
-/** A symbol key keeps a report's chunks out of its JSON, and a peer cannot forge it. */
+/**
+ * A report holds its chunks under this symbol, which keeps them out of its JSON and cannot be forged by a
+ * peer.
+ */
 const chunksKey = Symbol('chunks');
 
 // g[impl report.attachments]

@@ -66,7 +66,10 @@ export const pacingTimes = {
    * past a silent neighbour.
    */
   burstMax: 3_300,
-  /** A second report after the start proves that the node runs, even after a quick restart. */
+  /**
+   * The delay of a second report after the start. That report proves that the node runs, even after a quick
+   * restart.
+   */
   afterStart: travelMsMax + 1_000,
   leaderPulse: 5 * 60_000,
   pulse: 60 * 60_000,
@@ -113,7 +116,7 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
     this.#resetRest(this.#shortRest());
   }
 
-  /** Requests the report that is due, unless a burst holds it back. Returns whether it was requested. */
+  /** Tells the actor to make the report that is due, unless a burst holds it back. Returns whether it did. */
   makeIfDue(): boolean {
     const { due, burst, restMs } = this.state;
     if (due === null || this.facts.membership === null) this.state.isPaced = false;
@@ -135,8 +138,8 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
 
   // g[impl report.burst]
   /**
-   * A publish soon after a report is likely to be followed by another, which would outdate the next report at
-   * once.
+   * Notes a publish, which may begin a burst. A publish soon after a report is likely to be followed by
+   * another, which would outdate the next report at once.
    */
   notePublish(): void {
     const { burst, isPaced, due, restMs } = this.state;
@@ -149,7 +152,9 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
     this.wait('pause', this.#shortRest(pacingTimes.pause) + this.#waveDelay);
   }
 
-  /** Ends a burst, and requests the report that it held back. Returns whether a report was requested. */
+  /**
+   * Ends a burst, and tells the actor to make the report that was held back. Returns whether there was one.
+   */
   endBurst(): boolean {
     const { burst } = this.state;
     this.state.burst = 'none';

@@ -32,7 +32,7 @@ export type {
 export type { HandedBatch } from './report-routing.ts';
 
 export interface RelayState extends RelayFacts {
-  /** Nothing can be written to the disk. */
+  /** The store is degraded, so nothing can be written to the disk. */
   readonly isDegraded: boolean;
   readonly pacing: PacingState;
   readonly routing: RoutingState;

@@ -120,7 +120,10 @@ interface JudgedSecret {
   readonly secret: SealedValue;
   /** Fingerprints of those who could open this value in the earlier payload. */
   readonly readers: ReadonlySet<string>;
-  /** Another member may have been a reader in a payload that this node missed. */
+  /**
+   * Whether a member beyond `readers` may have been able to read the secret in a payload that this node
+   * missed.
+   */
   readonly isOpen: boolean;
 }
 

@@ -36,7 +36,8 @@ export const keyCache = {
    */
   renewed: new WeakMap<SealedValue, SealedValue>(),
   /**
-   * New keys for the payload that follows this one. Changes that are prepared at the same time share them.
+   * The new keys that are reserved for the payload after a given one. Changes that are prepared at the same
+   * time share them.
    */
   reserved: new WeakMap<Payload, Map<string, Uint8Array>>(),
   /**
@@ -56,7 +57,8 @@ export function reserveOf(current: Payload): Map<string, Uint8Array> | undefined
 }
 
 /**
- * Lets a change reserve keys on top of `current`. It keeps those that it has reserved on top of `earlier`.
+ * Lets a change reserve keys for the payload after `current`. It keeps the keys that it had reserved for the
+ * payload after `earlier`.
  */
 export function openReserve(current: Payload, earlier: Payload | null): void {
   const reserved = reserveOf(current) ?? new Map<string, Uint8Array>();

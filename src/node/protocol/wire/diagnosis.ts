@@ -33,7 +33,10 @@ export const diagnosisLineBytesMax = 32_768;
 export const diagnosisRouteMax = 16;
 const failureCharactersMax = 512;
 const challengeCharactersMax = 64;
-/** An operator waits for the output, so a longer time-out of `diagnose` is cut to this one. */
+/**
+ * The longest time-out of `diagnose`. A longer one is cut to this, because an operator is waiting for the
+ * output.
+ */
 export const diagnoseTimeoutMsMax = 60_000;
 
 /**
@@ -82,7 +85,7 @@ export type Diagnosis = {
 };
 
 const refusals = ['no-app', 'no-command', 'running', 'too-often', 'unreadable'] as const;
-/** Why a member runs nothing. */
+/** The reasons for which a member refuses to run a diagnosis. */
 export type DiagnosisRefusal = (typeof refusals)[number];
 export type DiagnosisResult = Result<Diagnosis, DiagnosisRefusal>;
 /**

@@ -6,7 +6,7 @@ import { lineBytesMax, shortLineBytesMax } from '../limits.ts';
 import { lineBytesMaxOf } from './messages.ts';
 import { peekCapacity, peekType } from './peek-type.ts';
 
-/** Why the stream is closed. */
+/** The reason why a stream of lines is closed. */
 interface FramingRefusal {
   readonly code: 'line_too_long';
   readonly detail: string;

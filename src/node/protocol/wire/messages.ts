@@ -74,7 +74,9 @@ export interface MalformedLine {
   readonly detail: string;
 }
 
-/** A message whose `type` is that of its line. */
+/**
+ * A message whose `type` is the same as the one written in its line, unlike a patch or an unknown message.
+ */
 type LineMessage = GroveMessage | ChunkMessage | SideMessage | RosterMessage;
 
 export type MessageResult = Read<LineMessage | PatchMessage | UnknownMessage>;
