@@ -147,7 +147,7 @@ function notesOf({ windowMs, busyMs, catchUp }) {
     'Each site has a NAT whose mappings expire after 20 s. Half of the NATs choose random ports, and half of the sites have no QUIC.',
     `Idle: IP bytes in and out, the mean of the members over ${figure((windowMs - busyMs) / 60_000)} minutes, scaled to a day.`,
     'New nodes try to dial each other for about three minutes. `--quick` counts these dials as idle bytes, and gives those rows no verdict.',
-    'Each `seedlingd` of this version has five apps, whose health it checks every minute.',
+    'Each `seedlingd` of this version has seven apps, whose health it checks every minute.',
     'A link that times out counts as lost from the start of its silence.',
     `Copies: all IP bytes that a member receives after ${figure(catchUp.offMs / 1_000)} s off, with the handshakes and greetings of its links, over the bytes of the payload.`,
     'The hub of the last row leads its grove, whose members share two processes and one NAT.',
