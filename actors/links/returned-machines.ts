@@ -42,7 +42,8 @@ export function noteReturnedMachine(
   // at every attempt.
   if (others.filter(isFresh).length >= returnedMachinesMax) return false;
   return orWarning(log, 'the return of a replaced machine could not be stored', false, () => {
-    const label = store.note(lastRemovedNote).findLast(({ fp }) => fp === fingerprint)?.label;
+    const removed = store.note(lastRemovedNote).findLast(({ fp }) => fp === fingerprint);
+    const label = removed?.renamedTo ?? removed?.label;
     const version = store.membership()?.current;
     const members = (version && cache.get(version)?.payload.members) ?? [];
     const successor = members.find((member) => member.label === label && member.fp !== fingerprint);

@@ -90,3 +90,20 @@ it('a revoked machine is no problem until another has its label, and ceases to b
   await run(`invite ${old.fingerprint} clinic-7-old`);
   expect(messagesOf(node.own)).toEqual([]);
 });
+
+it('the leader names a machine that was replaced while it ran', async () => {
+  const running = node.grove.node(7, { directory });
+  node.grove.advance(2 * minuteMs);
+  await run(`invite ${node.grove.node(8).fingerprint} clinic-7 --replace`);
+  node.grove.advance(10 * minuteMs);
+  expect(messagesOf(node.own)).toHaveLength(1);
+  await running.stop();
+});
+
+it('the problem follows a site that was renamed after the replacement', async () => {
+  await run(`invite ${node.grove.node(8).fingerprint} clinic-7 --replace`);
+  await run('rename clinic-7 harbour');
+  await run(`invite ${node.grove.node(9).fingerprint} clinic-7`);
+  comeBack();
+  expect(messagesOf(node.own)).toEqual([expect.stringContaining('was harbour before')]);
+});

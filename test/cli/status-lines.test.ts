@@ -149,6 +149,25 @@ it('a new leader shows no line of a site that is off, and that of any other site
   expect([linesOf(nelson), linesOf(westport)]).toEqual([[], [{ app: 'backup', text: 'still here' }]]);
 });
 
+it('a leader that restarts still has the line of a site that is off', async () => {
+  const directory = node.grove.directory();
+  const next = node.grove.node(7, { directory });
+  await run(`invite ${next.fingerprint} next`);
+  await next.join(node.own);
+  node.grove.advance(minuteMs);
+  await node.own.change({ kind: 'hand-over', fp: next.fingerprint }, { force: true });
+  node.grove.advance(minuteMs);
+  await nelson.stop();
+  await node.own.stop();
+  node.grove.advance(10_000);
+  await next.stop();
+  const again = node.grove.node(7, { directory });
+  node.grove.advance(10_000);
+  expect(again.system.reporter.statusLines.of(nelson.fingerprint, reportOf(nelson, again))).toMatchObject([
+    { app: 'backup', text: 'last good 9 Jan, 38 MB' },
+  ]);
+});
+
 it('a site whose lists of apps are attachments too reports a line for each app', async () => {
   print(nelson, `status: ${'x'.repeat(120)}\n`);
   for (let count = 1; count < 40; count += 1) await install(nelson, {}, `app-with-a-long-name-${count}`);
