@@ -31,6 +31,10 @@ export function remember(attempt: Attempt): void {
   remembered = [...remembered, attempt].slice(-attemptsMax);
 }
 
+export function forget(digest: string): void {
+  remembered = remembered.filter((attempt) => attempt.digest !== digest);
+}
+
 /** The remembered attempts that may have become this version. */
 export function attemptsOf(version: History): readonly Attempt[] {
   return remembered.filter((attempt) => isVersionOf(attempt, version));
@@ -50,22 +54,32 @@ export async function fateOf(lost: readonly Attempt[]): Promise<Fate | null> {
   return { is: lost.every((attempt) => isRuledOut(attempt, versions)) ? 'unpublished' : 'unknown' };
 }
 
-/** For an attempt that no version is known to be. `versions`: newest first. */
+/**
+ * For an attempt that no version is known to be. `versions`: newest first. A request may publish more than
+ * one version, as a removal with the recovery key does, so every later version counts.
+ */
 function isRuledOut({ after, changes }: Attempt, versions: readonly History[]): boolean {
   const later = versions.filter(({ seq }) => seq > after);
   const next = later.at(-1);
   if (next === undefined) return true;
-  return isNextSeq(after, next.seq) && (changes.length > 0 || !later.some(mayBeOwn));
+  const mayHaveIt = (version: History) =>
+    mayBeOwn(version) && (changes.length === 0 || changes.some((sent) => hasChange(version, sent)));
+  return isNextSeq(after, next.seq) && !later.some(mayHaveIt);
+}
+
+function isVersionOf({ after, changes }: Attempt, version: History): boolean {
+  if (changes.length === 0 || !isNextSeq(after, version.seq) || !mayBeOwn(version)) return false;
+  return changes.every((sent) => hasChange(version, sent));
 }
 
 /** A preview hides values that look like secrets. */
-function isVersionOf({ after, changes }: Attempt, version: History): boolean {
-  if (changes.length === 0 || !isNextSeq(after, version.seq) || !mayBeOwn(version)) return false;
-  const isSame = (sent: Compared, stored: Compared) =>
-    subjectOf(sent) === subjectOf(stored) &&
-    (sent.new_value ?? stored.new_value) === stored.new_value &&
-    sent.label === stored.label;
-  return changes.every((sent) => version.changes.some((stored) => isSame(sent, stored)));
+function hasChange({ changes }: History, sent: Compared): boolean {
+  return changes.some(
+    (stored: Compared) =>
+      subjectOf(sent) === subjectOf(stored) &&
+      (sent.new_value ?? stored.new_value) === stored.new_value &&
+      sent.label === stored.label,
+  );
 }
 
 /** A node that was killed at once may not have noted the author. */
