@@ -40,6 +40,13 @@ it('refuses the number of a site for every wave, and takes it with the advised m
   expect(await canaries()).toEqual(['1041', '1042', '2']);
 });
 
+it("takes a marked name for the label, although another member's fingerprint begins with it", async () => {
+  const label = (await node.addMember('other')).fingerprint.slice(0, 4);
+  await node.addMember(label);
+  expect(await run(`set price 200 --try-on name:${label}`)).toMatchObject({ exitCode: 0 });
+  expect(await canaries()).toEqual([label]);
+});
+
 it("takes the manual's `--try-on 2` for two members, although a site is called 2", async () => {
   await run('set price 200 --try-on 2');
   expect(await canaries()).toEqual(['1041', '1042']);

@@ -84,11 +84,15 @@ export class Names {
     return { ok: true, value: places };
   }
 
-  /** The named members and the members of the named groups, ascending. */
+  /**
+   * The named members and the members of the named groups, ascending. They are to try a change, so a label
+   * counts here even if it also begins a fingerprint, as some do among thousands of numbered sites.
+   */
   membersOfLevels(texts: readonly string[]): Result<readonly string[], Refusal> {
+    const { labelled } = indexMembers(this.#payload.members);
     const found = new Set<string>();
     for (const text of texts) {
-      const level = this.level(text);
+      const level = this.level((isFingerprint(text) ? null : labelled.get(text)) ?? text);
       if (!level.ok) return level;
       const { on = '' } = level.value;
       for (const fp of this.#payload.groups?.find(({ name }) => name === on)?.members ?? [on]) found.add(fp);
@@ -98,14 +102,17 @@ export class Names {
 }
 
 /**
- * `exact` has the texts that can mean one member only. A label of hex digits may also begin a fingerprint.
+ * `exact` has the texts that can mean one member only. A label of hex digits may also begin a fingerprint, so
+ * it is only in `labelled`.
  */
 const indexMembers = memoized((members: Payload['members']) => {
   const exact = new Map<string, string | null>();
+  const labelled = new Map<string, string | null>();
   for (const { fp, label } of members) {
     const plain = plainLabel(label);
-    exact.set(plain, exact.has(plain) || /^[0-9a-f\s:-]+$/i.test(plain) ? null : fp);
+    const index = /^[0-9a-f\s:-]+$/i.test(plain) ? labelled : exact;
+    index.set(plain, index.has(plain) ? null : fp);
   }
   for (const { fp } of members) exact.set(fp, fp);
-  return { all: members.map(({ fp, label }) => ({ fingerprint: fp, label })), exact };
+  return { all: members.map(({ fp, label }) => ({ fingerprint: fp, label })), exact, labelled };
 });
