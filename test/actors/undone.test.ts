@@ -606,6 +606,22 @@ describe('after two changes of leader in a row', () => {
     expect([back.hash, undoneOn(third), back.store.replacedPayloads()]).toEqual([third.hash, [], []]);
   });
 
+  it('a site that was only off raises nothing on a leader whose history has a long gap around it', async () => {
+    const { old, standby, third, fourth, start } = await fourNodes();
+    await third.stop();
+    await standby.change({ kind: 'take-over' }, force);
+    grove.advance(60_000);
+    await fourth.stop();
+    await standby.set('motd', 'later', force);
+    await recover(standby);
+    const leader = start(3);
+    await handOver(standby, leader);
+    // These nodes would vouch for the site's version.
+    await Promise.all([old.stop(), standby.stop()]);
+    const back = start(4);
+    expect([back.hash, undoneOn(leader), back.store.replacedPayloads()]).toEqual([leader.hash, [], []]);
+  });
+
   it('a site that was only off raises nothing on a leader that missed a recovery without a takeover', async () => {
     const { old, standby, third, fourth, start } = await fourNodes();
     await standby.stop();
