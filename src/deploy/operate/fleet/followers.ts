@@ -19,15 +19,13 @@ import {
   detailsOf,
   detailsWithWatched,
   fewOf,
-  isSealed,
   likenessIn,
-  listedForms,
+  listedFormsIn,
   listsName,
   memoized,
   paramsOfApps,
   problemOf,
   type RelayState,
-  secretNames,
   valuesOf,
 } from '../../../node/protocol/index.ts';
 import type { HistoryChange, Payload } from '../../../node/protocol/types.ts';
@@ -54,7 +52,7 @@ export function concerns(
   const hasNewApps = changes.some((one) => !('kind' in one) || one.kind === 'app');
   // Most members run the same apps, so each different list is searched once for a name.
   const found = new Map<string, Map<string, boolean>>();
-  const formsOf = (name: string) => listedForms(name, secretNames(after).has(name));
+  const formsOf = (name: string) => listedFormsIn(name, after, before);
   const counts = concernsOf({ before, after }, changes, (fingerprint, name) => {
     const report = known.get(fingerprint)?.report;
     if (
@@ -109,10 +107,6 @@ export function unfollowed(parts: DeployView, names: readonly string[]): readonl
   if (reports.some(({ features, hasAllFollows }) => features !== null && !hasAllFollows)) return [];
   const followersOf = countFollowers(reports);
   const isFollowed = (name: string) => followersOf(name) > 0 || parts.system.reporter.watched.has(name);
-  const secrets = new Set([
-    ...secretNames(payload),
-    ...(payload.trial?.set ?? []).filter(isSealed).map(({ name }) => name),
-  ]);
   const spelt = new Set([
     ...allValues(payload).map(({ name }) => name),
     ...parts.store.apps.followedParams(),
@@ -126,7 +120,7 @@ export function unfollowed(parts: DeployView, names: readonly string[]): readonl
       .map((other) => ({ other, edits: editDistance(name.toLowerCase(), other.toLowerCase()) }))
       .sort((left, right) => left.edits - right.edits)[0]?.other;
   return names
-    .filter((name) => !listedForms(name, secrets.has(name)).some(isFollowed))
+    .filter((name) => !listedFormsIn(name, payload).some(isFollowed))
     .slice(0, unfollowedMax)
     .map((name) => ({ name, nearest: nearestTo(name) ?? null }));
 }

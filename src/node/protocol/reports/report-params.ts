@@ -4,7 +4,9 @@
  */
 import { encodeBase64url } from '../encoding/base64.ts';
 import { isObject } from '../encoding/strict-json.ts';
-import type { Json } from '../types.ts';
+import { isSealed, oneValueByName } from '../levels/places.ts';
+import { memoized } from '../memoized.ts';
+import type { Json, Payload, Value } from '../types.ts';
 import { attachmentReader, type ReportFields, slicesOf } from './report-attachments.ts';
 
 export const digestCharacters = 5;
@@ -72,12 +74,23 @@ export function listsDigest(digests: string, digest: string): boolean {
 // g[impl trial.patterns]
 /**
  * The entries under which a report may list a follower of this param: its name, and each pattern that matches
- * it, such as `flag-*`.
+ * it, such as `flag-*`. Without a `value`, it counts as a plain param. No pattern matches a signed app.
  */
-export function listedForms(name: string, isSecret: boolean): readonly string[] {
-  const patterns = [...name.matchAll(/-/g)].map(({ index }) => `${name.slice(0, index)}-*`);
-  return [name, ...(isSecret ? patterns.map(patternWithSecrets) : patterns)];
+export function listedForms(name: string, value: Value | undefined): readonly string[] {
+  if (value?.kind === 'app') return [name];
+  const patterns = Array.from(name, (_letter, index) => `${name.slice(0, index + 1)}*`);
+  // A program's pattern ends after a dash, but the grant that narrows it may end anywhere.
+  return value !== undefined && isSealed(value)
+    ? [name, ...patterns.filter((pattern) => pattern.includes('-')).map(patternWithSecrets)]
+    : [name, ...patterns.filter((pattern) => pattern.endsWith('-*'))];
 }
+
+/** `listedForms` for a param of a change. One that the change removes has the kind of its last value. */
+export function listedFormsIn(name: string, after: Payload, before = after): readonly string[] {
+  return listedForms(name, knownValues(after).get(name) ?? knownValues(before).get(name));
+}
+
+const knownValues = memoized(oneValueByName);
 
 /** How a report lists a pattern whose program also gets the secrets that match. */
 export function patternWithSecrets(pattern: string): string {
