@@ -26,7 +26,10 @@ export class Names {
     return refuse('not_found', `no group is called "${group}": ${next}`, { group });
   }
 
-  /** The name of a group that the request may make: as the grove spells it, or else as given. */
+  /**
+   * Returns the grove's spelling of a group that the request may create. A new group is spelled as it is
+   * first given.
+   */
   spellGroup(text: string): string {
     const name = this.#groups.get(foldCase(text)) ?? plainLabel(text);
     this.#groups.set(foldCase(name), name);
@@ -37,7 +40,7 @@ export class Names {
     return [...new Set(texts.map((text) => this.spellGroup(text)))];
   }
 
-  /** The fingerprint, found like `findMember` does. */
+  /** Finds a member's fingerprint by the same rules as `findMember`. */
   member(text: string): Result<string, Refusal> {
     const members = indexMembers(this.#payload.members);
     const exact = members.exact.get(text) ?? null;
@@ -46,7 +49,7 @@ export class Names {
     return found.ok ? { ok: true, value: found.value.fingerprint } : found;
   }
 
-  /** Fingerprints, each once. */
+  /** Finds the fingerprints of the named members, without duplicates. */
   members(texts: readonly string[]): Result<readonly string[], Refusal> {
     const found = new Set<string>();
     for (const text of texts) {
@@ -57,7 +60,10 @@ export class Names {
     return { ok: true, value: [...found] };
   }
 
-  /** A group's name or a member's fingerprint. Without a text it is the grove's level, which has no `on`. */
+  /**
+   * Finds the level that a text names, as a group's name or a member's fingerprint in `on`. Without a text it
+   * is the grove's level, which has no `on`.
+   */
   level(text: string | undefined): Result<{ readonly on?: string }, Refusal> {
     if (text === undefined) return { ok: true, value: {} };
     const group = this.#groups.get(isFingerprint(text) ? text : foldCase(text));
@@ -71,7 +77,7 @@ export class Names {
     return refuse('not_found', `no member or group is called "${typed}": ${next}`, { field: 'on' });
   }
 
-  /** The same places, each on the level that its `on` names. */
+  /** Resolves the `on` of each place to a group's name or a member's fingerprint. */
   places(
     given: readonly { readonly name: string; readonly on?: string | undefined }[],
   ): Result<readonly Place[], Refusal> {
