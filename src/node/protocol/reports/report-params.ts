@@ -11,13 +11,13 @@ import { attachmentReader, type ReportFields, slicesOf } from './report-attachme
 
 export const digestCharacters = 5;
 
-/** Each list is a text of digests. */
+/** The params that a member's apps follow. Each list is a string of digests without separators. */
 export interface FollowedParams {
   readonly byApp: ReadonlyMap<string, string>;
   readonly follows: string;
-  /** Followed by an app with a health check. */
+  /** The params that an app with a health check follows. */
   readonly checked: string;
-  /** Followed by a required app param. */
+  /** The params that a required app param follows. */
   readonly required: string;
 }
 
@@ -26,11 +26,12 @@ const useBits = { checked: 1, required: 2 };
 
 // g[impl report.attachments]
 /**
- * The three lists of all apps would repeat each digest, so the attachment has one digit for each param in
- * their place.
+ * Builds the attachment `params`. The lists `follows`, `checked` and `required` would repeat the apps'
+ * digests, so the attachment has one digit for each param in their place.
  */
 export function paramsAttachment({ byApp, follows, ...lists }: FollowedParams): ReportFields {
-  // A report lists the apps in trouble first, and a failure must not change this attachment.
+  // Sort the apps by name. A report lists the apps in trouble first, but a failure must not change this
+  // attachment.
   const apps = Object.fromEntries([...byApp].sort(([left], [right]) => (left < right ? -1 : 1)));
   const ofApps = digestsIn(Object.values(apps).join(''));
   const others = [...digestsIn(follows)].filter((digest) => !ofApps.has(digest));
@@ -92,7 +93,7 @@ export function listedFormsIn(name: string, after: Payload, before = after): rea
 
 const knownValues = memoized(oneValueByName);
 
-/** How a report lists a pattern whose program also gets the secrets that match. */
+/** Returns the form in which a report lists a pattern whose program also gets the secrets that match it. */
 export function patternWithSecrets(pattern: string): string {
   return `secret:${pattern}`;
 }
@@ -110,8 +111,8 @@ export function nameDigests(names: readonly string[] = []): string {
 }
 
 /**
- * The upper 30 bits of the name's FNV-1a hash, in base64url. Some 250 digests fit a report, and only 20 long
- * names.
+ * Returns the upper 30 bits of the name's FNV-1a hash, in base64url. About 250 such digests fit in a report,
+ * where only 20 long names would.
  */
 export function nameDigest(name: string): string {
   let hash = 0x81_1c_9d_c5;
