@@ -31,7 +31,14 @@
 
 import { pushPayload, sendRemoval, settleFork } from './eager-push.ts';
 import { announceAtRest, announceRound, fullRoundsAfter, noteStored } from './lazy-push.ts';
-import { closeSpareLinks, forgetLink, hearGreeting, hearHello, openLink, replaceLink } from './tree-links.ts';
+import {
+  closeSpareLinks,
+  forgetClosedLink,
+  hearGreeting,
+  hearHello,
+  openLink,
+  replaceLink,
+} from './tree-links.ts';
 import { askForWhole, askNextAnnouncer, endSearch, noteRefusal, prune, stopSearch } from './tree-repair.ts';
 import type { TreeEvent, TreeOutput, TreeState } from './tree-state.ts';
 import { noVersion, Turn } from './tree-turn.ts';
@@ -84,7 +91,7 @@ export function handleInTree(state: TreeState, event: TreeEvent): TreeStep {
       replaceLink(turn, event);
       break;
     case 'link.gone':
-      forgetLink(turn, event.linkId);
+      forgetClosedLink(turn, event.linkId);
       break;
     case 'link.surplus':
       closeSpareLinks(turn, event.fingerprint);

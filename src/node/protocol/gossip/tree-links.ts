@@ -7,7 +7,7 @@ import { isLater, versionFrom } from '../payload/payload-order.ts';
 import type { HelloMessage, PushMode } from '../types.ts';
 import { feedsPeer, sendNewest, shouldSend } from './eager-push.ts';
 import { announceStored, fullRoundsAfter, noteRepair, sayHello, wasLeftOut } from './lazy-push.ts';
-import { askNextAnnouncer, graft, hearAnnouncement, wantAnnouncements } from './tree-repair.ts';
+import { askNextAnnouncer, graft, searchForAnnounced, wantAnnouncements } from './tree-repair.ts';
 import { isStaying, sameVersion, type TreeEvent, type TreeLink } from './tree-state.ts';
 import { noVersion, type Turn } from './tree-turn.ts';
 
@@ -56,7 +56,7 @@ export function hearGreeting(turn: Turn, linkId: string, hello: HelloMessage): v
   const link = noteHello(turn, linkId, hello);
   if (link === null) return;
   if (shouldSend(turn, link, 'greeting')) sendNewest(turn, linkId);
-  else if (turn.isBehind(link)) hearAnnouncement(turn, linkId, 'over-this-link');
+  else if (turn.isBehind(link)) searchForAnnounced(turn, linkId, 'over-this-link');
   else announceStored(turn, linkId);
   // g[impl gossip.graft]
   // Every link that delivered payloads is closed, so the first new link is grafted.
@@ -79,7 +79,7 @@ export function hearHello(turn: Turn, linkId: string, hello: HelloMessage): void
     sayHello(turn, linkId);
     turn.update(linkId, { sent: null });
   } else if (shouldSend(turn, link, 'hello')) sendNewest(turn, linkId);
-  else if (turn.isBehind(link)) hearAnnouncement(turn, linkId, 'when-asked');
+  else if (turn.isBehind(link)) searchForAnnounced(turn, linkId, 'when-asked');
   else if (wasLeftOut(turn, link)) announceStored(turn, linkId);
 }
 
@@ -132,7 +132,7 @@ export function replaceLink(
  * Forgets a link that has closed. If it was the eager link that brought the payloads, another link is grafted
  * at once.
  */
-export function forgetLink(turn: Turn, linkId: string): void {
+export function forgetClosedLink(turn: Turn, linkId: string): void {
   const gone = turn.link(linkId);
   if (gone === undefined) return;
   const links = turn.state.links.filter((link) => link !== gone);

@@ -20,7 +20,7 @@ import {
 import type { Turn } from './tree-turn.ts';
 
 // g[impl gossip.pull]
-export function hearAnnouncement(turn: Turn, linkId: string, ifEager: Coming): void {
+export function searchForAnnounced(turn: Turn, linkId: string, ifEager: Coming): void {
   const { refused, search, newest } = turn.state;
   const link = turn.link(linkId);
   if (link === undefined) return;
