@@ -11,7 +11,7 @@ import { isObject } from '../node/protocol/index.ts';
 import { naturalOrder } from '../support/text/index.ts';
 import { addCommands } from './command-groups.ts';
 import { type Position, positionAfter } from './command-line.ts';
-import { connect } from './connect.ts';
+import { connectToNode } from './connect.ts';
 import type { CtlIo } from './context.ts';
 import { CtlError } from './exit.ts';
 import type { CtlCommand } from './help.ts';
@@ -60,7 +60,7 @@ async function askNode(position: Position, io: CtlIo): Promise<readonly string[]
   const quiet = { ...io, stdin: (async function* () {})() };
   const options = { ...(dataDir === undefined ? {} : { dataDir }), ...(host === undefined ? {} : { host }) };
   try {
-    const client = await connect(quiet, withHostVariables(options, io.env), timeouts);
+    const client = await connectToNode(quiet, withHostVariables(options, io.env), timeouts);
     try {
       return (await Promise.all(wanted.map((placeholder) => namesFor(placeholder, client, position)))).flat();
     } finally {

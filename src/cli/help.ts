@@ -27,6 +27,6 @@ export class CtlCommand extends Command {
 }
 
 /** The parser of an option that may be repeated. */
-export function collect(text: string, earlier: readonly string[] = []): readonly string[] {
+export function collectOption(text: string, earlier: readonly string[] = []): readonly string[] {
   return [...earlier, text];
 }

@@ -7,7 +7,7 @@ const shellWord = /^(?:[|&;<>]+|\d?>>?&?\d?)$/;
 /**
  * Throws a usage error that says what to write instead. A text that begins with `[` is a JSON list of words.
  */
-export function commandWords(text: string, option: string): readonly string[] {
+export function wordsOfCommandOption(text: string, option: string): readonly string[] {
   const words = text.trimStart().startsWith('[') ? jsonWords(text, option) : splitWords(text, option);
   if (words.length === 0) throw usageError(`${option} names no program`);
   return words;

@@ -8,7 +8,7 @@ import { OperatorError } from '../node/operator/index.ts';
 import { appOfParam, labelWord, paramOfApp, shellWord } from '../node/protocol/index.ts';
 import type { ValueAnswer } from './answer-types.ts';
 import { levelText } from './change-lines.ts';
-import { allValues } from './commands/read-params.ts';
+import { requestAllValues } from './commands/read-params.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError } from './exit.ts';
 import { signedSuffix } from './signed-files.ts';
@@ -21,7 +21,7 @@ export async function withWorkingLine(
   command: Command,
   { request }: CommandContext,
 ): Promise<CtlError | null> {
-  const valuesOf = async (name: string) => (await allValues(request, name)) ?? [];
+  const valuesOf = async (name: string) => (await requestAllValues(request, name)) ?? [];
   try {
     const lines = [
       ...(await appLines(refusal, command, valuesOf)),

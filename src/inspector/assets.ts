@@ -9,7 +9,7 @@ import { join, posix } from 'node:path';
 import { packageRoot } from '../node/operator/index.ts';
 import { orElse } from '../support/files/index.ts';
 import { assetBytesMax, assetsMax } from './limits.ts';
-import { answerCompressed, answerText, compress } from './responses.ts';
+import { answerCompressed, answerWithText, compress } from './responses.ts';
 
 const types: { readonly [extension: string]: string } = {
   html: 'text/html; charset=utf-8',
@@ -48,7 +48,12 @@ export function createAssets(directory: string): Assets {
         content = await readFile(join(directory, name));
       } catch {
         // The package is being replaced under the running node.
-        answerText(response, 503, 'This file cannot be read now: try again.\n', 'text/plain; charset=utf-8');
+        answerWithText(
+          response,
+          503,
+          'This file cannot be read now: try again.\n',
+          'text/plain; charset=utf-8',
+        );
         return true;
       }
       // Files below assets/ have a hash of their content in their names.

@@ -17,7 +17,7 @@ export const connectionsMax = 128;
 /** What happened is collected this long, then sent in one frame. */
 export const batchMs = 50;
 /** Bytes buffered for one page. Above this limit the page is sent nothing new. */
-export const waitingBytesMax = 524_288;
+export const feedWaitingBytesMax = 524_288;
 /** Records of the actors that are kept for pages that read slowly, and for a bug report. */
 export const recordsKept = 4_096;
 /** Bytes of the newest records that a page gets when it opens. Records without fields take about 130 each. */

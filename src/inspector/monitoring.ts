@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { InspectorLog } from './inspected-node.ts';
 import type { Metrics } from './metrics.ts';
-import { answerText, refuseRequest, setSecurityHeaders } from './responses.ts';
+import { answerWithText, refuseHttpRequest, setSecurityHeaders } from './responses.ts';
 
 export const monitoringPaths: ReadonlySet<string> = new Set(['/metrics', '/healthz', '/readyz']);
 
@@ -14,14 +14,14 @@ export async function answerMonitoring(
 ): Promise<void> {
   const { method } = response.req;
   if (method !== 'GET' && method !== 'HEAD') {
-    return refuseRequest(response, 405, 'this path is only read');
+    return refuseHttpRequest(response, 405, 'this path is only read');
   }
   if (path === '/metrics') {
     const { text, type } = await metrics.render();
-    return answerText(response, 200, text, type);
+    return answerWithText(response, 200, text, type);
   }
   const { ok, state } = path === '/healthz' ? metrics.health() : metrics.readiness();
-  answerText(response, ok ? 200 : 503, `${state}\n`, 'text/plain; charset=utf-8');
+  answerWithText(response, ok ? 200 : 503, `${state}\n`, 'text/plain; charset=utf-8');
 }
 
 /**
@@ -33,12 +33,12 @@ export function monitoringRoutes(metrics: Metrics, log: InspectorLog) {
     const [path = '/'] = (request.url ?? '/').split('?', 1);
     setSecurityHeaders(response);
     if (!monitoringPaths.has(path)) {
-      refuseRequest(response, 404, `this address has only ${[...monitoringPaths].join(', ')}`);
+      refuseHttpRequest(response, 404, `this address has only ${[...monitoringPaths].join(', ')}`);
       return;
     }
     answerMonitoring(metrics, path, response).catch((error: unknown) => {
       log.error({ err: error, path }, 'a request for metrics failed');
-      refuseRequest(response, 500, 'the node could not do this: its log says why');
+      refuseHttpRequest(response, 500, 'the node could not do this: its log says why');
     });
   };
 }

@@ -31,7 +31,7 @@ export function setSecurityHeaders(response: ServerResponse): void {
 }
 
 export function answerJson(response: ServerResponse, status: number, value: unknown): void {
-  answerText(response, status, `${JSON.stringify(value)}\n`, 'application/json; charset=utf-8');
+  answerWithText(response, status, `${JSON.stringify(value)}\n`, 'application/json; charset=utf-8');
 }
 
 export const compress: (content: Buffer) => Promise<Buffer> = promisify(gzip);
@@ -53,14 +53,14 @@ export async function answerCompressed(
   response.end(body);
 }
 
-export function answerText(response: ServerResponse, status: number, text: string, type: string): void {
+export function answerWithText(response: ServerResponse, status: number, text: string, type: string): void {
   afterBody(response.req, () => {
     response.writeHead(status, { 'Content-Type': type, 'Content-Length': Buffer.byteLength(text) });
     response.end(text);
   });
 }
 
-export function refuseRequest(
+export function refuseHttpRequest(
   response: ServerResponse,
   status: number,
   message: string,

@@ -15,7 +15,13 @@ import { bodyBytesMax } from './limits.ts';
 import { answerMonitoring, monitoringPaths } from './monitoring.ts';
 import { isPageMethod, methodsHere } from './read-only.ts';
 import { declaredBytes, readBody } from './request-body.ts';
-import { answerCompressed, answerJson, answerText, refuseRequest, setSecurityHeaders } from './responses.ts';
+import {
+  answerCompressed,
+  answerJson,
+  answerWithText,
+  refuseHttpRequest,
+  setSecurityHeaders,
+} from './responses.ts';
 import { NodeUnreachable, PageEnded, type Subject } from './subject.ts';
 
 interface RouteParts {
@@ -40,11 +46,12 @@ export function createRoutes(parts: RouteParts): RequestListener {
     const [path = '/', query = ''] = (request.url ?? '/').split('?', 2);
     const call = { parts, request, response, path, query: new URLSearchParams(query) };
     serve(call).catch((error: unknown) => {
-      if (error instanceof PageEnded) return refuseRequest(response, 403, error.message, 'page_ended');
-      if (error instanceof NodeUnreachable) return refuseRequest(response, 502, error.message, 'unreachable');
+      if (error instanceof PageEnded) return refuseHttpRequest(response, 403, error.message, 'page_ended');
+      if (error instanceof NodeUnreachable)
+        return refuseHttpRequest(response, 502, error.message, 'unreachable');
       parts.log.error({ err: error, path: printable(path, 128) }, 'a request of the inspector failed');
       if (response.headersSent) response.destroy();
-      else refuseRequest(response, 500, 'the node could not do this: its log says why');
+      else refuseHttpRequest(response, 500, 'the node could not do this: its log says why');
     });
   };
 }
@@ -53,7 +60,7 @@ async function serve(call: Call): Promise<void> {
   const { parts, request, response, path } = call;
   setSecurityHeaders(response);
   const refusal = parts.access.judge(request);
-  if (refusal !== null) return refuseRequest(response, refusal.status, refusal.message);
+  if (refusal !== null) return refuseHttpRequest(response, refusal.status, refusal.message);
   if (monitoringPaths.has(path)) return serveMonitoring(call);
   if (path === '/' && call.query.has('token')) return exchangeLink(call);
   if (path === '/session' && request.method === 'POST') return exchangeToken(call);
@@ -79,11 +86,11 @@ async function serveSession(call: Call, session: Session): Promise<void> {
     return;
   }
   if (method !== 'GET' && method !== 'HEAD') {
-    return refuseRequest(response, 405, 'this path does not take this method');
+    return refuseHttpRequest(response, 405, 'this path does not take this method');
   }
   if (await parts.assets.serve(path, response)) return;
-  if (path === '/') return answerText(response, 503, pageMissing, 'text/plain; charset=utf-8');
-  refuseRequest(response, 404, 'there is nothing at this path');
+  if (path === '/') return answerWithText(response, 503, pageMissing, 'text/plain; charset=utf-8');
+  refuseHttpRequest(response, 404, 'there is nothing at this path');
 }
 
 const pageMissing = 'The page is not in this installation: run npm run build, then start the node again.\n';
@@ -103,14 +110,15 @@ async function about({ subject, readOnly, clock }: RouteParts, session: Session)
 /** A simulation's trace as its file is: JSON lines. */
 async function serveTrace({ parts, response }: Call): Promise<void> {
   const { traceFile } = parts.subject;
-  if (traceFile === undefined) return refuseRequest(response, 404, 'a node runs here, and no trace is shown');
+  if (traceFile === undefined)
+    return refuseHttpRequest(response, 404, 'a node runs here, and no trace is shown');
   response.writeHead(200, { 'Content-Type': 'application/x-ndjson; charset=utf-8' });
   await pipeline(createReadStream(traceFile), response);
 }
 
 async function serveBundle({ parts, response }: Call): Promise<void> {
   const { bundle } = parts.subject;
-  if (bundle === undefined) return refuseRequest(response, 404, 'no node runs here: a trace is shown');
+  if (bundle === undefined) return refuseHttpRequest(response, 404, 'no node runs here: a trace is shown');
   const bytes = await bundle();
   response.writeHead(200, {
     'Content-Type': 'application/gzip',
@@ -127,9 +135,9 @@ function actorOf({ id }: Session): RequestActor {
 
 async function answerRequest({ parts, request, response }: Call, session: Session): Promise<void> {
   const { answer } = parts.subject;
-  if (answer === undefined) return refuseRequest(response, 404, 'no node runs here: a trace is shown');
+  if (answer === undefined) return refuseHttpRequest(response, 404, 'no node runs here: a trace is shown');
   if (!/^application\/json\s*(;|$)/i.test(request.headers['content-type'] ?? '')) {
-    return refuseRequest(response, 415, 'a request is JSON: its content type is application/json');
+    return refuseHttpRequest(response, 415, 'a request is JSON: its content type is application/json');
   }
   const bytesMax =
     declaredBytes(request) > bodyBytesMax ? await requestBytesMax(answer, session) : bodyBytesMax;
@@ -143,7 +151,7 @@ async function answerRequest({ parts, request, response }: Call, session: Sessio
     return answerJson(response, 200, { error: { code: 'unauthorized', message } } satisfies OperatorAnswer);
   }
   if (method !== null && !isPageMethod(method)) {
-    return refuseRequest(response, 400, 'events come over the feed');
+    return refuseHttpRequest(response, 400, 'events come over the feed');
   }
   // A read-only page asks with the least role, because some answers show more to higher ones.
   const outcome = await answer(
@@ -180,7 +188,7 @@ function textField(body: Buffer, name: string): string | null {
 
 function refuseBody(response: ServerResponse, bytesMax: number): void {
   response.setHeader('Connection', 'close');
-  refuseRequest(response, 413, `a request is at most ${bytesMax} bytes`);
+  refuseHttpRequest(response, 413, `a request is at most ${bytesMax} bytes`);
 }
 
 const tokenBodyBytesMax = 1_024;
@@ -190,7 +198,7 @@ async function exchangeToken({ parts, request, response }: Call): Promise<void> 
   if (body === null) return refuseBody(response, tokenBodyBytesMax);
   const token = textField(body, 'token');
   const cookie = token === null ? null : parts.access.signIn(token, request);
-  if (cookie === null) return refuseRequest(response, 401, 'this is not the token of this node');
+  if (cookie === null) return refuseHttpRequest(response, 401, 'this is not the token of this node');
   response.setHeader('Set-Cookie', cookie);
   response.writeHead(204).end();
 }
@@ -209,18 +217,18 @@ function exchangeLink(call: Call): void {
 
 function refuseUnknown({ request, response, path }: Call): void {
   if (path === '/' && request.method === 'GET') {
-    answerText(response, 401, signInPage, 'text/html; charset=utf-8');
+    answerWithText(response, 401, signInPage, 'text/html; charset=utf-8');
   } else {
     const message =
       'open the page with the address that `seedling-ctl page` or `seedling-ctl inspect` prints: it holds the token';
-    refuseRequest(response, 401, message);
+    refuseHttpRequest(response, 401, message);
   }
 }
 
 async function serveMonitoring(call: Call): Promise<void> {
   const { parts, request, response, path } = call;
   const { metrics } = parts.subject;
-  if (metrics === undefined) return refuseRequest(response, 404, 'no node runs in this process');
+  if (metrics === undefined) return refuseHttpRequest(response, 404, 'no node runs in this process');
   if (!isFromHere(request) && parts.access.sessionOf(request) === null) return refuseUnknown(call);
   return answerMonitoring(metrics, path, response);
 }

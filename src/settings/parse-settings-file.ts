@@ -16,7 +16,7 @@ import { holdsSecret } from './choose-secrets.ts';
 import { inventoryProblem } from './inventories.ts';
 import { type Environment, isEnvFile, readEnvFile } from './read-env-file.ts';
 import { flatSettings, readFlatMap } from './read-flat.ts';
-import { hasLevels, readLevels } from './read-levels.ts';
+import { hasLevels, readLevelsOfFile } from './read-levels.ts';
 import { withTable } from './read-table.ts';
 import type { ParsedSettings } from './types.ts';
 
@@ -78,7 +78,7 @@ function parseText(text: string, options: ParseOptions): ParsedSettings {
   const { problems, warnings, ...read } = readYaml(yaml, options);
   const lines = text.split('\n');
   const discreet = (found: FileProblem) =>
-    looksSecret(lines.slice(0, found.line)) ? unquoted(found) : found;
+    looksSecret(lines.slice(0, found.line)) ? withoutQuotedText(found) : found;
   return {
     ...read,
     problems: problems.map(discreet).sort((left, right) => left.line - right.line),
@@ -106,7 +106,7 @@ function readYaml(yaml: YamlFile, { flatten, payload }: ParseOptions): ParsedSet
       'file',
       `${root === null ? 'is empty' : 'has no names with values'}: write set: with params below it, or lines such as NAME=value or name: value`,
     );
-  const file = isMap(root) ? readLevels(yaml, root) : { set: [], unset: [] };
+  const file = isMap(root) ? readLevelsOfFile(yaml, root) : { set: [], unset: [] };
   return { file, problems: yaml.problems, warnings: yaml.warnings };
 }
 
@@ -122,7 +122,7 @@ function looksSecret(lines: readonly string[]): boolean {
  * The remarks on YAML's syntax, which have a column, quote the text. This one stands in for them on a line
  * with a secret.
  */
-export function unquoted(found: FileProblem): FileProblem {
+export function withoutQuotedText(found: FileProblem): FileProblem {
   if (found.column === undefined) return found;
   const problem =
     'has a line that YAML may not read as it is meant, and that is not shown because it may hold a secret: give each name once, and put its value in single quotes';

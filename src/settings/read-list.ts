@@ -1,7 +1,7 @@
 /** A list in YAML or JSON, as one value with an item on each line. An item that is a map becomes a record. */
 import { isAlias, isMap, isScalar, isSeq, type YAMLSeq } from 'yaml';
 import { isExactNumber, recordDepthMax } from '../node/protocol/index.ts';
-import { isEmpty, offset, textOf, type YamlFile } from '../support/text/yaml/index.ts';
+import { isEmpty, offset, textOfScalar, type YamlFile } from '../support/text/yaml/index.ts';
 
 /**
  * Reports to `yaml` the first item that cannot be one line, and then returns nothing. No message quotes an
@@ -17,7 +17,7 @@ export function readList(
     const refuse = (problem: string) => yaml.report(offset(item), field, `is a list with ${problem}`);
     if (isEmpty(item)) return refuse('an item that has no value: delete the item');
     // A block such as `- >` ends in a line break.
-    const line = isMap(item) ? jsonOf(item, 1) : (textOf(item)?.replace(/\n$/, '') ?? null);
+    const line = isMap(item) ? jsonOf(item, 1) : (textOfScalar(item)?.replace(/\n$/, '') ?? null);
     if (line === null)
       return refuse(
         isMap(item)
@@ -38,7 +38,7 @@ export function readList(
 function jsonOf(node: unknown, depth: number): string | null {
   if (isEmpty(node)) return 'null';
   if (isScalar(node)) {
-    const text = textOf(node) ?? '';
+    const text = textOfScalar(node) ?? '';
     const isJson = typeof node.value !== 'string' && (isExactNumber(text) || /^(?:true|false)$/.test(text));
     return isJson ? text : JSON.stringify(text);
   }
@@ -48,7 +48,7 @@ function jsonOf(node: unknown, depth: number): string | null {
     return items.includes(null) ? null : `[${items.join()}]`;
   }
   const fields = (isMap(node) ? node.items : []).map(({ key, value }) => {
-    const [name, json] = [textOf(key), jsonOf(value, depth + 1)];
+    const [name, json] = [textOfScalar(key), jsonOf(value, depth + 1)];
     return name === null || json === null ? null : `${JSON.stringify(name)}:${json}`;
   });
   return fields.includes(null) ? null : `{${fields.join()}}`;

@@ -7,7 +7,7 @@ import promisedTimers from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
 import { rolloutOf } from '../../src/deploy/operate/fleet/rollout.ts';
-import { progressOf } from '../../src/deploy/operate/fleet/version-progress.ts';
+import { progressOfVersion } from '../../src/deploy/operate/fleet/version-progress.ts';
 import { failedOn } from '../../src/deploy/operate/going-back/undo.ts';
 import { sharedSettings } from '../../src/simulation/reference-fleet.ts';
 import type { TestNode } from '../actors/test-grove.ts';
@@ -383,7 +383,7 @@ it('an app that undid or still tries other params neither ends nor holds up the 
   const failed = node.own.seq;
   const stateAfter = async (ms: number) => {
     node.grove.advance(ms);
-    const progress = await progressOf(node.served, node.own.seq);
+    const progress = await progressOfVersion(node.served, node.own.seq);
     return progress?.ok && progress.value.state;
   };
   await node.own.set('motd', 'new');

@@ -4,7 +4,7 @@
  */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
-import { progressOf } from '../../src/deploy/operate/fleet/version-progress.ts';
+import { progressOfVersion } from '../../src/deploy/operate/fleet/version-progress.ts';
 import type { TestNode } from '../actors/test-grove.ts';
 import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 import { ctl } from './ctl.ts';
@@ -279,7 +279,7 @@ it('the wait of a restart ends with the verdict of its probation, also for an ap
     );
     const states = new Set<string | false>();
     for (let seconds = 0; seconds < 20; seconds += 1) {
-      const progress = await progressOf(node.served, seq);
+      const progress = await progressOfVersion(node.served, seq);
       states.add(progress?.ok === true && progress.value.state);
       node.grove.advance(1_000);
     }

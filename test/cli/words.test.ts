@@ -1,8 +1,8 @@
 /** Splitting a command line into words. */
 import { describe, expect, it } from 'vitest';
-import { commandWords } from '../../src/cli/words.ts';
+import { wordsOfCommandOption } from '../../src/cli/words.ts';
 
-const words = (text: string) => commandWords(text, '--on-change');
+const words = (text: string) => wordsOfCommandOption(text, '--on-change');
 
 describe('the words of a command', () => {
   it.each([

@@ -1,11 +1,11 @@
 /** Which parts of an event or a context the inspector's page may show. */
 import { describe, expect, it } from 'vitest';
 import { showContext, showEvent } from '../../src/inspector/feed/records.ts';
-import { each, fields, plain, show } from '../../src/inspector/feed/shown.ts';
+import { each, fields, plainFields, show } from '../../src/inspector/feed/shown.ts';
 
 describe('what is shown of a value', () => {
   it('a shape shows exactly the fields that it names', () => {
-    const shape = fields({ ...plain('seq'), version: fields(plain('hash')), secret: 'hidden' });
+    const shape = fields({ ...plainFields('seq'), version: fields(plainFields('hash')), secret: 'hidden' });
     expect(show({ seq: 3, version: { hash: 'a', extra: 1 }, secret: 's', new: 'n' }, shape)).toEqual({
       seq: 3,
       version: { hash: 'a' },
@@ -13,9 +13,9 @@ describe('what is shown of a value', () => {
   });
 
   it('is never an object where a plain value was expected, nor the other way round', () => {
-    expect(show({ seq: { value: 'secret' } }, fields(plain('seq')))).toEqual({});
-    expect(show({ version: 'secret' }, fields({ version: fields(plain('seq')) }))).toEqual({});
-    expect(show(['secret'], fields(plain('0')))).toBeUndefined();
+    expect(show({ seq: { value: 'secret' } }, fields(plainFields('seq')))).toEqual({});
+    expect(show({ version: 'secret' }, fields({ version: fields(plainFields('seq')) }))).toEqual({});
+    expect(show(['secret'], fields(plainFields('0')))).toBeUndefined();
   });
 
   it('is cut, and says so', () => {

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import type { ActorRecord, MachineRecord, ShownEvent } from '../../src/inspector/contract.ts';
 import { withMarks } from '../../src/inspector/web/data/convergence.ts';
 import { activePaths, Timeline, valueText } from '../../src/inspector/web/data/timeline.ts';
-import { columnsOf } from '../../src/inspector/web/machines/columns.ts';
+import { columnsOfLifelines } from '../../src/inspector/web/machines/columns.ts';
 import { toJsonLines, toMermaid } from '../../src/inspector/web/machines/export.ts';
 import { subjectOf } from '../../src/inspector/web/machines/meanings.ts';
 import { readTrace } from '../../src/inspector/web/machines/read-trace.ts';
@@ -210,7 +210,7 @@ describe('the rows of the sequence', () => {
     model.update();
     expect(model.rows).toHaveLength(1);
     expect(toJsonLines(model.rows, model.lines).trim().split('\n')).toHaveLength(50);
-    const { heads } = columnsOf([...model.lines.values()], 1_000, true);
+    const { heads } = columnsOfLifelines([...model.lines.values()], 1_000, true);
     expect(heads.map(({ label }) => label)).toEqual(['supervisor', '50 nodes']);
   });
 

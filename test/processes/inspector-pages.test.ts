@@ -6,7 +6,7 @@
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type FeedFrame, feedFrameRecordsMax } from '../../src/inspector/contract.ts';
-import { heartbeatMs, recordBytesMax, recordsKept, waitingBytesMax } from '../../src/inspector/limits.ts';
+import { feedWaitingBytesMax, heartbeatMs, recordBytesMax, recordsKept } from '../../src/inspector/limits.ts';
 import { ask, call, type Feed, openFeed, type Page } from '../inspector/http.ts';
 import { isLongRun } from '../long-run.ts';
 import { startInspectedPair } from './inspected-pair.ts';
@@ -53,11 +53,11 @@ describe('pages on a busy node, half of which do not read', () => {
 
     // First the buffers of the sockets fill, then what the node holds for each page, then the ring goes
     // round.
-    while ((await waitingBytes()) < idlersCount * waitingBytesMax) await publishMany(readers);
+    while ((await waitingBytes()) < idlersCount * feedWaitingBytesMax) await publishMany(readers);
     const full = await recordsSoFar();
     while ((await recordsSoFar()) < full + 2 * recordsKept) await publishMany(readers);
 
-    expect(await waitingBytes()).toBeLessThan(idlersCount * (waitingBytesMax + frameBytesMax));
+    expect(await waitingBytes()).toBeLessThan(idlersCount * (feedWaitingBytesMax + frameBytesMax));
     expect(await metric('process_resident_memory_bytes')).toBeLessThan(before * memoryFactorMax);
     const held = await member.follow(null);
     await held.until(async () => {

@@ -6,11 +6,11 @@ import { describe, expect, it } from 'vitest';
 import type { DeployStore } from '../../src/deploy/ports.ts';
 import type { Check } from '../../src/simulation/checks/index.ts';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
-import { at, minute, publishes, second } from '../../src/simulation/scenarios/steps.ts';
+import { at, minute, publishSteps, second } from '../../src/simulation/scenarios/steps.ts';
 
 const lostChanges = (from: number) =>
   at(from, { do: 'revoke', node: 4 }, { do: 'publish', name: 'motd', value: 'lost' });
-const later = publishes(4 * minute, 1, second);
+const later = publishSteps(4 * minute, 1, second);
 
 /**
  * The recovery goes on from the version before the node's removal, and its answer names the node as a member
@@ -52,7 +52,7 @@ const plans: { readonly [title: string]: Plan } = {
     ...lostChanges(3 * second),
     ...at(10 * second, { do: 'crash', node: 0 }, { do: 'restore', node: 0 }),
     ...at(11 * second, { do: 'partition', parts: [[0]] }, { do: 'start', node: 0 }),
-    ...publishes(50 * second, 3, second),
+    ...publishSteps(50 * second, 3, second),
     ...at(minute, { do: 'mend' }),
     ...later,
   ],

@@ -2,12 +2,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { jobsOf, readOptions, UsageError } from '../../src/simulation/program/options.ts';
+import { jobsOf, readSimOptions, UsageError } from '../../src/simulation/program/options.ts';
 import { scenarios } from '../../src/simulation/scenarios/index.ts';
 import { temporaryDirectory } from '../cli/ctl.ts';
 
 function jobs(...argv: readonly string[]) {
-  return jobsOf(readOptions(argv)).map(({ scenario, seed, nodes }) => ({ scenario, seed, nodes }));
+  return jobsOf(readSimOptions(argv)).map(({ scenario, seed, nodes }) => ({ scenario, seed, nodes }));
 }
 
 describe('the runs of grove-sim', () => {
@@ -52,7 +52,7 @@ describe('a file with a plan', () => {
     const { path, remove } = temporaryDirectory();
     onTestFinished(remove);
     writeFileSync(join(path, 'plan.json'), bytes);
-    expect(readOptions(['--plan', join(path, 'plan.json')]).job.plan).toEqual(plan);
+    expect(readSimOptions(['--plan', join(path, 'plan.json')]).job.plan).toEqual(plan);
   });
 });
 
@@ -67,7 +67,7 @@ describe('wrong use of grove-sim', () => {
     ['a trace of many runs', ['--seeds', '2', '--trace', 'trace.jsonl'], 'are of one run'],
     ['a diagram of a growth', ['--growth', '3', '--mermaid', 'growth.mmd'], 'are of one run'],
   ])('such as %s is refused, and the message says what is wrong', (_what, argv, message) => {
-    expect(() => readOptions(argv)).toThrow(UsageError);
-    expect(() => readOptions(argv)).toThrow(message);
+    expect(() => readSimOptions(argv)).toThrow(UsageError);
+    expect(() => readSimOptions(argv)).toThrow(message);
   });
 });

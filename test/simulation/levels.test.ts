@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { DeployPorts } from '../../src/deploy/actors/deploy-ports.ts';
 import type { PayloadCommit } from '../../src/node/ports/index.ts';
 import { standardChecks } from '../../src/simulation/checks/index.ts';
-import { unfollowed } from '../../src/simulation/checks/values-by-the-rules.ts';
+import { unfollowedValuesOf } from '../../src/simulation/checks/values-by-the-rules.ts';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
 import { parsePlan } from '../../src/simulation/plan/plan-schema.ts';
 import { scriptOf } from '../../src/simulation/scenarios/play-scenario.ts';
@@ -122,7 +122,7 @@ describe('in a sound grove', () => {
         ...afterwards,
       ];
       const { world, violations } = play({ seed: 4, nodes: 4, plan });
-      const unopened = world.nodes.slice(2, 3).flatMap((node) => [...unfollowed(node).values()]);
+      const unopened = world.nodes.slice(2, 3).flatMap((node) => [...unfollowedValuesOf(node).values()]);
       world.close();
       return { violations, unopened };
     };

@@ -5,7 +5,7 @@
 import { expect, it } from 'vitest';
 import { noOkIsUndone } from '../../src/simulation/checks/no-ok-is-undone.ts';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
-import { at, minute, publishes, second } from '../../src/simulation/scenarios/steps.ts';
+import { at, minute, publishSteps, second } from '../../src/simulation/scenarios/steps.ts';
 import type { Check } from '../../src/simulation/world/world.ts';
 
 /**
@@ -44,7 +44,10 @@ function failedChecks(plan: Plan, ...planted: readonly Check[]): readonly string
 }
 
 it('reports a leader that forgets a change and publishes others, unless its disk was restored', () => {
-  const plan = forgetting(publishes(61 * second, 1, second), publishes(130 * second, 2, second, 'other'));
+  const plan = forgetting(
+    publishSteps(61 * second, 1, second),
+    publishSteps(130 * second, 2, second, 'other'),
+  );
   expect(failedChecks(plan, hidesRestores)).toEqual(['no-ok-is-undone']);
   expect(failedChecks(plan)).toEqual([]);
 });

@@ -5,7 +5,7 @@ import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
 import { signedApps } from '../../src/simulation/scenarios/signed-apps.ts';
 import { at } from '../../src/simulation/scenarios/steps.ts';
 import type { Mistakes } from '../../src/simulation/world/simulated-node.ts';
-import { definitionIn, signedParam, signedValue } from '../../src/simulation/world/simulated-signers.ts';
+import { signedParam, signedValue, simulatedOfferOf } from '../../src/simulation/world/simulated-signers.ts';
 
 const assigning = (title: string) =>
   ({ do: 'settings', set: [{ name: signedParam, value: signedValue(title) }] }) as const;
@@ -39,7 +39,7 @@ function reading(
         offer: (offer, done) =>
           verifier.offer(offer, (answer) => {
             const chosen = choose(node, offer.value);
-            const read = chosen === undefined ? answer : definitionIn(chosen);
+            const read = chosen === undefined ? answer : simulatedOfferOf(chosen);
             done(
               read.ok && read.value.signed
                 ? { ok: true, value: { ...read.value, signed: { ...read.value.signed, value: offer.value } } }

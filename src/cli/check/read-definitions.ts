@@ -36,7 +36,7 @@ import { describeProblems } from '../../support/text/yaml/index.ts';
 import type { CtlIo } from '../context.ts';
 import { changedSources, givenAwayIn, readLocalSources, withSignedPins } from '../files/local-sources.ts';
 import { readInput } from '../read-input.ts';
-import { signedSuffix, sourceOf } from '../signed-files.ts';
+import { definitionPathOf, signedSuffix } from '../signed-files.ts';
 
 export class Definitions {
   /** Sentences that begin with a file. */
@@ -63,7 +63,7 @@ export class Definitions {
    * apps are still checked.
    */
   async read(param: string, file: string): Promise<string> {
-    const source = sourceOf(this.#io, file);
+    const source = definitionPathOf(this.#io, file);
     try {
       const isSignedOnly = !existsSync(source) && existsSync(source + signedSuffix);
       const value = isSignedOnly

@@ -20,10 +20,10 @@ import { isOfGrove, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { takesValueAfter } from '../dashed-values.ts';
 import { usageError } from '../exit.ts';
-import { type CtlCommand, collect, type Run } from '../help.ts';
+import { type CtlCommand, collectOption, type Run } from '../help.ts';
 import { safe, showFields, shownAsJson, showTable, showWarnings, withWarnings } from '../output.ts';
 import { inputName, readInput, readValue } from '../read-input.ts';
-import { commandWords } from '../words.ts';
+import { wordsOfCommandOption } from '../words.ts';
 import { addDeclaredAppCommands, commandsOfApp, showOperation } from './declared-apps.ts';
 import { addDeployCommand } from './deploy-app.ts';
 import { addFleetCommand } from './fleet.ts';
@@ -72,17 +72,17 @@ function addMachineCommands(apps: CtlCommand, run: Run): void {
     .argument('[name]', 'letters, digits and hyphens; with --from, another name than that of the file')
     .addOption(acceptOption())
     .option('--from <file>', 'read the definition from a file, YAML or JSON; - reads standard input')
-    .option('--param <param>', 'an app param; may be repeated', collect, [])
+    .option('--param <param>', 'an app param; may be repeated', collectOption, [])
     .option(
       '--secret-param <param>',
       'an app param whose value is encrypted and never shown; may be repeated',
-      collect,
+      collectOption,
       [],
     )
     .option(
       '--require <name>',
       'nothing runs while this app param has no value; may be repeated',
-      collect,
+      collectOption,
       [],
     )
     .option('--on-change <cmd>', 'the command to run when an app param changes')
@@ -189,8 +189,8 @@ function fromOptions(
   return {
     app: name,
     params: params.map((known) => ({ ...known, required: requiredNames.includes(known.name) })),
-    ...(onChange === undefined ? {} : { on_change: [...commandWords(onChange, '--on-change')] }),
-    ...(install === undefined ? {} : { install: [...commandWords(install, '--install')] }),
+    ...(onChange === undefined ? {} : { on_change: [...wordsOfCommandOption(onChange, '--on-change')] }),
+    ...(install === undefined ? {} : { install: [...wordsOfCommandOption(install, '--install')] }),
   };
 }
 

@@ -32,7 +32,7 @@ async function bundle(
   { seconds }: { readonly seconds: number },
 ): Promise<void> {
   const { output } = context;
-  const { bytes, files, now } = await collectBundle(context, seconds);
+  const { bytes, files, now } = await requestBundle(context, seconds);
   const path = resolve(expandHome(file ?? bundleName(new Date(now)), context.io.env));
   writeNew(path, bytes);
   output.result({ file: path, bytes: bytes.length });
@@ -43,7 +43,7 @@ async function bundle(
 }
 
 /** Asks the node for the content of the archive, and packs it. `now` is the node's time. */
-export async function collectBundle(context: CommandContext, seconds = secondsDefault) {
+export async function requestBundle(context: CommandContext, seconds = secondsDefault) {
   const askedAt = Date.now();
   const ping = await context.request('/server/ping');
   const answeredAt = Date.now();

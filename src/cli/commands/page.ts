@@ -8,7 +8,7 @@ import { usageError } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { safe } from '../output.ts';
 import { PageConnection } from '../page-connection.ts';
-import { collectBundle } from './debug.ts';
+import { requestBundle } from './debug.ts';
 
 export function addPageCommand(program: CtlCommand, run: Run): void {
   program
@@ -66,7 +66,7 @@ async function serve(context: CommandContext, connection: PageConnection, port: 
         endedBy: () => connection.endedBy,
         bundle: async () => {
           await connection.client();
-          return (await collectBundle(context)).bytes;
+          return (await requestBundle(context)).bytes;
         },
       },
     });

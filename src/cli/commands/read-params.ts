@@ -22,7 +22,7 @@ export async function listParams(
   if (all === true) return listValues(context);
   const known = await request('/grove/params', { on });
   if (shownAsJson(output, known)) return;
-  const others = on === undefined ? ((await allValues(request)) ?? known).length - known.length : 0;
+  const others = on === undefined ? ((await requestAllValues(request)) ?? known).length - known.length : 0;
   const ifCounted = (cell: string) => (known.some(({ followers }) => followers !== undefined) ? [cell] : []);
   const ifLevels = (cell: string) =>
     on !== undefined || others > 0 || !known.every(isOfGrove) ? [cell] : [];
@@ -58,7 +58,7 @@ async function listValues({ request, output }: CommandContext): Promise<void> {
 }
 
 /** The values of all levels. Null for a name that the node refuses, and outside a grove. */
-export function allValues(
+export function requestAllValues(
   request: CommandContext['request'],
   name?: string,
 ): Promise<readonly ValueAnswer[] | null> {
@@ -80,7 +80,7 @@ export async function someValues(
   if (on !== undefined && value !== undefined) return [value];
   const listed = on === undefined && ofLevel !== null ? ofLevel : await request('/grove/params');
   const own = listed.filter((param) => param.name === name);
-  return [...own, ...((await allValues(request, name)) ?? [])];
+  return [...own, ...((await requestAllValues(request, name)) ?? [])];
 }
 
 export async function unlessRefused<Answer>(asked: Promise<Answer>): Promise<Answer | null> {
@@ -110,7 +110,7 @@ export async function getParam(
   const param = (await valuesAt(request, seq, on)).find((known) => known.name === name);
   if (param === undefined) {
     const when = seq === undefined ? '' : ` at version ${seq}`;
-    const isOnOthers = seq === undefined && ((await allValues(request, name)) ?? []).length > 0;
+    const isOnOthers = seq === undefined && ((await requestAllValues(request, name)) ?? []).length > 0;
     const message =
       on === undefined && !isOnOthers
         ? `the grove has no param ${name}${when}: see seedling-ctl params`

@@ -9,7 +9,7 @@ import { appOfParam, ctlStep, isName } from '../../node/protocol/index.ts';
 import { showApplied } from '../apply/show-applied.ts';
 import { inTense, levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
-import { type CtlCommand, collect, type Run } from '../help.ts';
+import { type CtlCommand, collectOption, type Run } from '../help.ts';
 import { count, type Output, safe, showNotes, shownAsJson, showWarnings } from '../output.ts';
 import { addPublishOptions, type PublishOptions } from '../publish-options.ts';
 import { goBack } from '../releases/going-back.ts';
@@ -64,7 +64,7 @@ export function addUndoCommands(grove: CtlCommand, run: Run): void {
     .option(
       '--on <member|group>',
       'only the values that are set for this member or group (repeatable)',
-      collect,
+      collectOption,
     )
     .option('--on-all', 'only the values that are set for the whole grove, and those of --on')
     .option('--groups', 'put back the members of the groups too')

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expandHome } from '../../support/files/index.ts';
 import type { CommandContext } from '../context.ts';
 import { refusal, usageError } from '../exit.ts';
-import { askAbout, nameOf, sendSource } from '../files/send-sources.ts';
+import { askAboutSource, sendSource, sourceTitle } from '../files/send-sources.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { type ReadDefinitions, readSignedFile, signedSuffix, sourcesIn } from '../signed-files.ts';
 
@@ -29,10 +29,10 @@ async function uploadApps(context: CommandContext, paths: readonly string[]): Pr
   const lacking: string[] = [];
   for (const source of sourcesIn(read)) {
     const { app, path, pin, here } = source;
-    const { is_whole } = await askAbout(context, source);
+    const { is_whole } = await askAboutSource(context, source);
     const sent_bytes = here === null ? 0 : await sendSource(context, source, here);
-    if (here === null && !is_whole) lacking.push(nameOf(source));
-    else if (sent_bytes === 0) output.line(`the leader has ${nameOf(source)} already`);
+    if (here === null && !is_whole) lacking.push(sourceTitle(source));
+    else if (sent_bytes === 0) output.line(`the leader has ${sourceTitle(source)} already`);
     sources.push({ app, path, sha256: pin.sha256, sent_bytes });
   }
   if (lacking.length > 0)

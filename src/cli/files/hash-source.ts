@@ -10,8 +10,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { pathMatcher } from '../../deploy/apps/patterns/index.ts';
 import { isProjectSource, type SourceUse } from '../../deploy/apps/rules/index.ts';
 import {
-  blockBytes,
   encodeManifest,
+  fileBlockBytes,
   linkTextProblem,
   type Manifest,
   type ObjectRef,
@@ -156,20 +156,20 @@ async function hashFiles(root: string, listed: Manifest, { onProgress, onRefusal
   const totalBytes = sourceBytes(listed);
   if (totalBytes > sourceBytesMax) throw new Error('it has more than 1 GiB: split it');
   // A key may lie across two blocks.
-  const buffer = Buffer.alloc(blockBytes + keyCharactersMax);
+  const buffer = Buffer.alloc(fileBlockBytes + keyCharactersMax);
   const [keys, databases, crScripts] = [new Set<string>(), new Set<string>(), new Set<string>()];
   let [doneBytes, doneBlocks] = [0, 0];
   async function hashFile(file: SourceFile): Promise<SourceFile> {
     const path = join(root, file.path);
     const blocks: string[] = [];
     let head = '';
-    for (let offset = 0; offset < file.size; offset += blockBytes) {
+    for (let offset = 0; offset < file.size; offset += fileBlockBytes) {
       const bytes = readInto(buffer.subarray(0, file.size - offset), path, offset);
       if (offset === 0) head = bytes.toString('latin1', 0, headBytes);
       // Libraries for cryptography have keys for their self-tests compiled in.
       const isMarked = !head.startsWith('\u007fELF') && keyMarks.some((mark) => bytes.includes(mark));
       if (isMarked && hasPrivateKey(bytes.toString('latin1'))) keys.add(file.path);
-      const block = bytes.subarray(0, blockBytes);
+      const block = bytes.subarray(0, fileBlockBytes);
       blocks.push(hashOf(block));
       doneBytes += block.length;
       doneBlocks += 1;

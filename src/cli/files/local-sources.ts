@@ -11,14 +11,14 @@ import {
   fileChangeLines,
   fileChanges,
   filesByPath,
-  hasSameBytes,
+  hasSameBlocks,
   type Manifest,
   type ObjectRef,
   type SourcePin,
 } from '../../deploy/rules.ts';
 import { guarded } from '../../node/protocol/index.ts';
 import { refusal } from '../exit.ts';
-import { type Output, progressOf } from '../output.ts';
+import { type Output, progressPrinter } from '../output.ts';
 import { listedManifest } from './file-list.ts';
 import { type HashedSource, hashSource } from './hash-source.ts';
 
@@ -76,7 +76,7 @@ export async function readLocalSources(
     const { path } = use;
     const refusedBefore = refusals.length;
     const found = await hashSource(file, use, {
-      onProgress: progressOf(output, `reading ${path}`),
+      onProgress: progressPrinter(output, `reading ${path}`),
       onRefusal: (reason) =>
         isSignedOnly || refusals.push(`${file}: the source ${path} is refused: ${reason}`),
     });
@@ -113,7 +113,7 @@ export function unsignedKeys({ here, signedFiles }: LocalSource): readonly strin
   if (here === null || here.keys.size === 0) return [];
   const signed = filesByPath(signedFiles);
   return here.manifest.files
-    .filter((file) => here.keys.has(file.path) && !hasSameBytes(file, signed.get(file.path)))
+    .filter((file) => here.keys.has(file.path) && !hasSameBlocks(file, signed.get(file.path)))
     .map(({ path }) => join(here.root, path));
 }
 

@@ -4,7 +4,7 @@ import { OperatorError } from '../../node/operator/index.ts';
 import { sizeText } from '../../node/protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
-import { progressOf, safe, showWarnings } from '../output.ts';
+import { progressPrinter, safe, showWarnings } from '../output.ts';
 import type { HashedSource } from './hash-source.ts';
 import type { SignedSource } from './local-sources.ts';
 
@@ -19,12 +19,12 @@ export async function uploadBeforePublish(
 ): Promise<{ readonly will_upload?: string[] }> {
   const will_upload: string[] = [];
   for (const source of sources) {
-    const { is_whole, is_leader } = await askAbout(context, source);
+    const { is_whole, is_leader } = await askAboutSource(context, source);
     // A file in which nothing differs may be applied on any node.
     if (source.here === null || !is_leader) continue;
     if (dryRun !== true) await sendForPublish(context, source, source.here);
     else if (!is_whole) {
-      context.output.line(`would upload ${nameOf(source)}`);
+      context.output.line(`would upload ${sourceTitle(source)}`);
       will_upload.push(source.pin.sha256);
     }
   }
@@ -44,7 +44,7 @@ async function sendForPublish(context: CommandContext, source: SignedSource, her
   }
 }
 
-export function askAbout({ request }: CommandContext, source: SignedSource) {
+export function askAboutSource({ request }: CommandContext, source: SignedSource) {
   return request('/grove/sources/show', { source: source.pin });
 }
 
@@ -61,12 +61,12 @@ export async function sendSource(
       context,
       here,
       `${source.app} ${source.index}`,
-      progressOf(output, `uploading ${source.path}`),
+      progressPrinter(output, `uploading ${source.path}`),
     );
-    if (bytes > 0) output.line(`uploaded ${nameOf(source)}: ${sizeText(bytes)}`);
+    if (bytes > 0) output.line(`uploaded ${sourceTitle(source)}: ${sizeText(bytes)}`);
     return bytes;
   } catch (cause) {
-    const message = `${nameOf(source)} is not uploaded: ${(cause as Error).message}`;
+    const message = `${sourceTitle(source)} is not uploaded: ${(cause as Error).message}`;
     if (cause instanceof OperatorError)
       throw new OperatorError(cause.failure, `${message}. The same command goes on where it stopped`, {
         cause,
@@ -78,6 +78,6 @@ export async function sendSource(
   }
 }
 
-export function nameOf({ app, path }: SignedSource): string {
+export function sourceTitle({ app, path }: SignedSource): string {
   return `${safe(path)} of ${app}`;
 }

@@ -8,10 +8,10 @@ import {
   BaseFinder,
   basesBetween,
   batchBytesOf,
-  blockBytes,
   blocksOfSource,
   chooseBatch,
   encodeManifest,
+  fileBlockBytes,
   namedBatch,
   type ObjectRef,
   packObject,
@@ -55,7 +55,7 @@ export class UploadPacker {
     this.#batchBytesMax = takesBatches ? batchBytesOf(this.#objects) : 0;
     this.#places = new Map(
       source.manifest.files.flatMap(({ path, blocks }) =>
-        blocks.map((sha256, index) => [sha256, { path, start: index * blockBytes }] as const),
+        blocks.map((sha256, index) => [sha256, { path, start: index * fileBlockBytes }] as const),
       ),
     );
   }
@@ -130,7 +130,7 @@ export class UploadPacker {
 
   /** The leader has the whole source. */
   async finish(): Promise<void> {
-    const buffer = Buffer.alloc(blockBytes);
+    const buffer = Buffer.alloc(fileBlockBytes);
     await this.#cache?.finish((block) => this.#read(block, buffer));
   }
 

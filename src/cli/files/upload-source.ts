@@ -5,7 +5,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { LackingObject, PackedForm } from '../../deploy/files/ports/source-uploads.ts';
-import { blockBytes, blocksOfSource } from '../../deploy/rules.ts';
+import { blocksOfSource, fileBlockBytes } from '../../deploy/rules.ts';
 import { OperatorError, operatorLimits, uploadPiecesMax } from '../../node/operator/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
@@ -127,7 +127,7 @@ async function sendObjects(
   const due = new Map(lacking.map((object) => [object.sha256, object]));
   const failures: unknown[] = [];
   async function runLane(): Promise<void> {
-    const buffer = Buffer.alloc(blockBytes);
+    const buffer = Buffer.alloc(fileBlockBytes);
     let requestBytes = 2 * requestBytesMin;
     const nextObject = () => packer.prepareNext(due, batchRequestsMax * requestBytes, buffer);
     let object = await nextObject();

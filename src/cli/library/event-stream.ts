@@ -26,7 +26,7 @@ export type EventLine = ((SubscribedEvent & Stamped) | Gap) & {
  * of all nodes begin with the time, and the new node therefore goes on at about the moment where the former
  * one has ended.
  */
-export async function streamEvents(
+export async function readEvents(
   opened: EventSource,
   since: string | null,
   ended: AbortSignal,

@@ -35,7 +35,7 @@ import {
   settingRows,
   withoutCredentials,
 } from '../settings-table.ts';
-import { fromFile, fromOptions, fromText, gather, optionOf } from './setting-sources.ts';
+import { fromFile, fromOptions, fromText, gatherSettings, optionOfSetting } from './setting-sources.ts';
 
 export const configFileName = 'seedling.yaml';
 const configBytesMax = 65_536;
@@ -78,8 +78,8 @@ export function readConfiguration(
   const line = readCommandLine(argv);
   const home = (path: string): string => expandHome(path, environment);
   const dataDir = home(line.dataDir ?? defaultDataDirectory(environment, userId));
-  const fromLine = checked(line.settings, (row) => optionOf(row).long);
-  const variables = gather(settingRows, (row) => fromText(row, nonEmpty(environment[row.variable])));
+  const fromLine = checked(line.settings, (row) => optionOfSetting(row).long);
+  const variables = gatherSettings(settingRows, (row) => fromText(row, nonEmpty(environment[row.variable])));
   const fromEnvironment = checked(variables, ({ variable }) => variable);
   const named = line.config ?? nonEmpty(environment.SEEDLING_CONFIG);
   const file = readFile(named === undefined ? undefined : home(named), dataDir);
@@ -138,7 +138,7 @@ function readCommandLine(argv: readonly string[]): CommandLine {
   const { dataDir, config, check, newIdentity } = options;
   if (dataDir === '') throw new ConfigurationError('--data-dir names no directory');
   const task = { ...(check && { check }), ...(newIdentity && { newIdentity }) };
-  const settings = gather(settingRows, (row) => fromOptions(row, options));
+  const settings = gatherSettings(settingRows, (row) => fromOptions(row, options));
   return { dataDir, config, task, warnings, settings };
 }
 
@@ -152,7 +152,7 @@ export function daemonCommand(): Command {
       '--config <file>',
       `YAML or JSON (default: ${configFileName} in the data directory) [SEEDLING_CONFIG]`,
     );
-  for (const row of settingRows) command.addOption(optionOf(row));
+  for (const row of settingRows) command.addOption(optionOfSetting(row));
   return command
     .addOption(
       new Option(
@@ -227,7 +227,7 @@ function defaultFile(dataDir: string): string | null {
 function asSettings(value: Json): unknown {
   const given = withoutEmptyFields(value) ?? {};
   if (typeof given !== 'object' || Array.isArray(given)) return given;
-  return { ...given, ...gather(settingRows, (row) => fromFile(row, Reflect.get(given, row.name))) };
+  return { ...given, ...gatherSettings(settingRows, (row) => fromFile(row, Reflect.get(given, row.name))) };
 }
 
 function noSuchSetting([key = '']: readonly string[]): string {

@@ -5,7 +5,7 @@
 import { Option } from 'commander';
 import { type SettingRow, truth } from '../settings-table.ts';
 
-export function optionOf(row: SettingRow): Option {
+export function optionOfSetting(row: SettingRow): Option {
   const { flag, help, variable, form } = row;
   const standard = String((form === 'switch' ? row.whenTrue : row.default) ?? '');
   const named = flag.startsWith('--no-') ? `${variable}=false` : variable;
@@ -19,7 +19,7 @@ export function optionOf(row: SettingRow): Option {
  * set.
  */
 export function fromOptions(row: SettingRow, options: object): unknown {
-  const option = optionOf(row);
+  const option = optionOfSetting(row);
   const value: unknown = Reflect.get(options, option.attributeName());
   return option.negate && value === true ? undefined : value;
 }
@@ -39,7 +39,7 @@ export function fromFile(row: SettingRow, value: unknown): unknown {
 }
 
 /** The values that `read` finds, by the name of the option. Options without a value are left out. */
-export function gather(rows: readonly SettingRow[], read: (row: SettingRow) => unknown): object {
+export function gatherSettings(rows: readonly SettingRow[], read: (row: SettingRow) => unknown): object {
   return Object.fromEntries(
     rows.map((row) => [row.name, read(row)]).filter(([, value]) => value !== undefined),
   );

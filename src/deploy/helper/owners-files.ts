@@ -20,7 +20,7 @@ import {
   type TargetFiles,
   type WantedFile,
 } from '../apps/index.ts';
-import { type Account, accountOf, becomeUser, forkAs, groupsOf } from './accounts.ts';
+import { type Account, accountOf, becomeUser, forkAs, groupsOfAccount } from './accounts.ts';
 import { obstacleForRoot } from './trusted-paths.ts';
 
 export const fileOption = '--file';
@@ -82,7 +82,7 @@ function filesOf(account: Account, program: string): TargetFiles {
       return outcome;
     },
     groupRefusal: (path, gid) =>
-      groupsOf(account).includes(gid)
+      groupsOfAccount(account).includes(gid)
         ? null
         : failed(
             'file',

@@ -56,7 +56,7 @@ import {
   refuseCall,
   withReader,
 } from './calls.ts';
-import { type AppRequest, callOf, digestOf, type OfferRequest } from './node-requests.ts';
+import { type AppRequest, callOf, digestOfDefinition, type OfferRequest } from './node-requests.ts';
 import type { NotedOwners } from './noted-owners.ts';
 import { pathProblem } from './trusted-paths.ts';
 import { judgeSystemApp } from './user-changes.ts';
@@ -240,7 +240,8 @@ export class SignedApps {
     if (typeof account === 'string') return refuse('app-refused', `cannot run: ${account}`);
     const record = this.#read(app);
     if (local !== null) {
-      if (named !== digestOf(local.definition) || !isEqual(local.definition, definition)) return localAppWins;
+      if (named !== digestOfDefinition(local.definition) || !isEqual(local.definition, definition))
+        return localAppWins;
       if (!keepsLocal) this.#setAside(local, verified);
     } else if (named !== null && (record?.replaced !== named || record.running.digest !== verified.digest))
       return localAppWins;
@@ -286,7 +287,12 @@ export class SignedApps {
 
   #setAside({ path, definition }: LocalApp, verified: Verified): void {
     const { name, user = '' } = definition;
-    this.#write(name, { user, running: verified, lastGood: verified, replaced: digestOf(definition) });
+    this.#write(name, {
+      user,
+      running: verified,
+      lastGood: verified,
+      replaced: digestOfDefinition(definition),
+    });
     if (path === null) return;
     renameSync(path, path + setAsideSuffix);
     syncDirectory(dirname(path));
@@ -427,7 +433,7 @@ function isEqual(local: AppDefinition, signed: AppDefinition): boolean {
       template: path === null ? template : readTextFile(path, templateFileBytesMax),
       template_file: null,
     }));
-    return digestOf({ ...definition, render, install: null });
+    return digestOfDefinition({ ...definition, render, install: null });
   };
   return essence(local) === essence(signed);
 }

@@ -16,7 +16,7 @@ import {
   someFileOf,
   trustedFilesOf,
 } from '../apps/rules/index.ts';
-import { type Account, accountOf, forgetAccounts, groupsOf, noAccount, ownUsers } from './accounts.ts';
+import { type Account, accountOf, forgetAccounts, groupsOfAccount, noAccount, ownUsers } from './accounts.ts';
 import type { NotedOwner } from './noted-owners.ts';
 
 /** As many as Linux follows. */
@@ -118,7 +118,7 @@ export function withPossibleOwner(file: AppRender): AppRender {
   const uid = obstacleForRoot(someFileOf(file.target))?.uid;
   const holder = uid === undefined ? null : accountOf(String(uid));
   if (holder === null || uid === accountOf(owner ?? 'root')?.uid) return file;
-  return group !== undefined && groupsOf(holder).includes(groupNamed(group) ?? -1)
+  return group !== undefined && groupsOfAccount(holder).includes(groupNamed(group) ?? -1)
     ? { ...rest, group }
     : rest;
 }

@@ -24,7 +24,7 @@ import {
 } from '../apps/index.ts';
 import type { AppDefinition } from '../apps/rules/app-types.ts';
 import type { FileSeals } from '../ports.ts';
-import { type Account, accountOf, becomeUser, findAccount, groupsOf, noAccount } from './accounts.ts';
+import { type Account, accountOf, becomeUser, findAccount, groupsOfAccount, noAccount } from './accounts.ts';
 import { createCaller, serveCalls } from './call-stream.ts';
 import { type Call, type Perform, performOn, refuseCall, withoutLeftovers, withReader } from './calls.ts';
 import { type NotedOwners, notesBeyond, ownersIn } from './noted-owners.ts';
@@ -110,7 +110,7 @@ export class UserChanges {
 
   /** A process cannot take on its user's new groups or home, so it is replaced as soon as it has no call. */
   #workerOf(account: Account): Worker {
-    const identity = JSON.stringify([account, groupsOf(account)]);
+    const identity = JSON.stringify([account, groupsOfAccount(account)]);
     const worker = this.#workers.get(account.name);
     if (worker?.identity === identity || worker?.caller.isBusy()) return worker;
     this.#endWorker(account.name);

@@ -20,7 +20,7 @@ import {
   type ReachedMark,
   routineEventTypes,
 } from '../contract.ts';
-import { eventsPerFrameMax, waitingBytesMax } from '../limits.ts';
+import { eventsPerFrameMax, feedWaitingBytesMax } from '../limits.ts';
 import { PageQueries } from '../queries/page-queries.ts';
 import { eventRecordOf, type FeedBroadcaster, type FeedReader } from './feed-broadcaster.ts';
 
@@ -62,7 +62,7 @@ export class FeedPage implements FeedReader {
       // Answers hold values of params, so they stop with the session and not only at the next heartbeat.
       send: (frame) =>
         isOver() ? socket.close(feedCloseCodes.sessionOver, 'the session is over') : this.#send(frame),
-      isFull: () => socket.bufferedAmount > waitingBytesMax,
+      isFull: () => socket.bufferedAmount > feedWaitingBytesMax,
       now: () => broadcaster.now(),
       fail: () => this.fail(),
     });
@@ -114,7 +114,7 @@ export class FeedPage implements FeedReader {
 
   /** Sends what there is; false when the page has not read what it was sent before. */
   flush(): boolean {
-    if (this.#socket.bufferedAmount > waitingBytesMax) return false;
+    if (this.#socket.bufferedAmount > feedWaitingBytesMax) return false;
     this.#flushEvents();
     this.#flushRecords();
     this.#flushContexts();
@@ -196,7 +196,7 @@ export class FeedPage implements FeedReader {
     if (this.#cursor === null) return;
     const { oldest, next } = this.#broadcaster.recorder;
     if (this.#cursor < oldest) this.#startOver(next - this.#cursor);
-    while (this.#cursor < next && this.#socket.bufferedAmount <= waitingBytesMax) {
+    while (this.#cursor < next && this.#socket.bufferedAmount <= feedWaitingBytesMax) {
       const end = Math.min(next, this.#cursor + feedFrameRecordsMax);
       this.#socket.send(this.#broadcaster.recordsFrame(this.#cursor, end), {
         binary: false,
@@ -214,7 +214,7 @@ export class FeedPage implements FeedReader {
     this.#cursor = next;
     // A page that subscribes again and again without reading must not make the node buffer the past each
     // time.
-    const isFull = this.#socket.bufferedAmount > waitingBytesMax;
+    const isFull = this.#socket.bufferedAmount > feedWaitingBytesMax;
     const gap: Past = { records: [{ kind: 'gap', at: now }], actors: [] };
     this.#send({
       type: 'actors',

@@ -5,7 +5,7 @@ import type { WebSocket } from 'ws';
 import { type LineStream, operatorLimits } from '../../node/operator/index.ts';
 import type { Clock } from '../../node/ports/index.ts';
 import { feedCloseCodes } from '../contract.ts';
-import { waitingBytesMax } from '../limits.ts';
+import { feedWaitingBytesMax } from '../limits.ts';
 import type { RemoteNode } from '../subject.ts';
 import { readRequests } from './feed-request.ts';
 
@@ -22,7 +22,7 @@ export function relayFeed(
   let feed: LineStream | null = null;
   const goAway = (): void => socket.close(feedCloseCodes.goingAway, 'the node does not answer');
   const read = readRequests(socket, clock, (request) => {
-    if (feed === null || feed.bufferedAmount > waitingBytesMax) goAway();
+    if (feed === null || feed.bufferedAmount > feedWaitingBytesMax) goAway();
     else feed.send(JSON.stringify(request));
   });
   socket.on('message', (data, isBinary) => read(isBinary ? null : (data as Buffer)));
@@ -35,7 +35,7 @@ export function relayFeed(
       line: (frame) => {
         if (isOver()) socket.close(feedCloseCodes.sessionOver, 'the session is over');
         else socket.send(frame, { binary: false, compress: false }, () => opened.resume());
-        return socket.bufferedAmount <= waitingBytesMax;
+        return socket.bufferedAmount <= feedWaitingBytesMax;
       },
       closed: goAway,
     });

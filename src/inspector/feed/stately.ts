@@ -4,7 +4,7 @@
  */
 import type { WebSocket } from 'ws';
 import type { InspectionEvent } from 'xstate';
-import { recordsKept, waitingBytesMax } from '../limits.ts';
+import { feedWaitingBytesMax, recordsKept } from '../limits.ts';
 import {
   actorsBelow,
   type InspectedActor,
@@ -38,7 +38,7 @@ export function attachTool(socket: WebSocket, broadcaster: FeedBroadcaster): () 
   const removeReader = broadcaster.addReader(() => {
     const taken = waiting;
     waiting = [];
-    if (socket.bufferedAmount > waitingBytesMax) return;
+    if (socket.bufferedAmount > feedWaitingBytesMax) return;
     for (const { at, event } of taken) {
       const message = messageOf(event);
       if (message !== null) send({ ...message, rootId: event.rootId, createdAt: String(at) });

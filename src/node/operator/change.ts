@@ -32,9 +32,9 @@ export type SettledFields<Field extends string> = string extends Field
   : Pick<Settled, Field & keyof Settled>;
 
 /** The documented fields of the answer to each kind of command. */
-export const membership = ['grove_id', 'seq', 'leader_fp', 'already_member'] satisfies (keyof Joined)[];
-export const joined = [...membership, 'members_back'] satisfies (keyof Joined)[];
-export const counted = ['seq', 'members_count'] satisfies (keyof MemberListChanged)[];
+export const membershipFields = ['grove_id', 'seq', 'leader_fp', 'already_member'] satisfies (keyof Joined)[];
+export const joined = [...membershipFields, 'members_back'] satisfies (keyof Joined)[];
+export const countedFields = ['seq', 'members_count'] satisfies (keyof MemberListChanged)[];
 export const numbered = ['seq'] satisfies (keyof Changed)[];
 
 export type ChangeOptions = Accepting & {

@@ -33,12 +33,12 @@ interface BookedToken {
 export const tokensOf = memoized((_world: World) => new Map<string, BookedToken>());
 
 /** Why the token must refuse a new machine now; null when it may admit one. */
-export function endOf(world: World, { issuer, ended, starts, endsAt }: BookedToken): string | null {
+export function whyTokenEnded(world: World, { issuer, ended, starts, endsAt }: BookedToken): string | null {
   if (ended !== null && (ended.disk === null || ended.disk === issuer.store)) return ended.why;
   return issuer.starts === starts && world.time.now >= endsAt ? 'it expired' : null;
 }
 
-/** A new key became a member. `end`: what `endOf` said when the machine asked. */
+/** A new key became a member. `end`: what `whyTokenEnded` said when the machine asked. */
 export function noteAdmission(
   world: World,
   token: BookedToken,

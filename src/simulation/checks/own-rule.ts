@@ -9,7 +9,7 @@ import { rounded } from '../world/spread.ts';
 import { versionInTrace } from '../world/trace.ts';
 import type { Check, Violation, World } from '../world/world.ts';
 
-type Watched = ReturnType<typeof holdingOf> & Readonly<Record<'node' | 'at' | 'run', number>>;
+type Watched = ReturnType<typeof storedValuesOf> & Readonly<Record<'node' | 'at' | 'run', number>>;
 
 const violationsMax = 20;
 /** Counts for the whole process, because one rule may serve `simulate`, `shrink` and a loop over seeds. */
@@ -40,7 +40,7 @@ export class OwnRule implements Check {
 
   stored({ time, trace }: World, node: SimulatedNode): void {
     if (this.#planBeganAt === null) return;
-    const holding = holdingOf(node);
+    const holding = storedValuesOf(node);
     const values = JSON.stringify(holding.params);
     if (this.#shown.get(node) === values) return;
     this.#shown.set(node, values);
@@ -59,7 +59,7 @@ export class OwnRule implements Check {
 }
 
 /** The version on the node's disk, and its own values in that version. */
-export function holdingOf({ onDisk, store }: SimulatedNode) {
+export function storedValuesOf({ onDisk, store }: SimulatedNode) {
   return {
     seq: onDisk?.seq ?? null,
     params: Object.fromEntries(store.params().map(({ name, value }) => [name, value])),

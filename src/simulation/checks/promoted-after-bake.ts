@@ -7,7 +7,7 @@ import type { Payload, Trial, Value } from '../../node/protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 import { isPromotedByHand, trialBookOf, watchSigned } from './trial-book.ts';
-import { lists, textOf, valueByTheRules } from './values-by-the-rules.ts';
+import { lists, openedTextOf, valueByTheRules } from './values-by-the-rules.ts';
 
 const name = 'promoted-after-bake';
 
@@ -41,7 +41,7 @@ export function promotedAfterBake(): Check {
       const { payload, promoted = null } = signed(world, leader, version) ?? {};
       if (payload === undefined || promoted === null || isPromotedByHand(world, leader)) return;
       for (const value of promoted.set) {
-        const text = textOf(leader, payload, value) ?? '';
+        const text = openedTextOf(leader, payload, value) ?? '';
         if ((longestMs.get(text) ?? -1) >= promoted.bake_secs * 1_000) continue;
         const outsider = world.nodes.find((node) => getsByPromotion(node, value, payload, promoted));
         if (outsider !== undefined)

@@ -5,11 +5,11 @@
  * the world, not of a node.
  */
 import type { Trial } from '../../node/protocol/types.ts';
-import { knownReports } from '../world/known-reports.ts';
+import { reportsKnownTo } from '../world/known-reports.ts';
 import type { Process, SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 import { isPromotedByHand, trialBookOf, watchSigned } from './trial-book.ts';
-import { payloadOnDisk, unfollowed } from './values-by-the-rules.ts';
+import { payloadOnDisk, unfollowedValuesOf } from './values-by-the-rules.ts';
 
 const name = 'promoted-on-reports';
 
@@ -38,7 +38,7 @@ export function promotedOnReports(): Check {
     const run = runs.get(node.onDisk?.hash ?? '');
     const trial = run === undefined ? undefined : payloadOnDisk(node)?.trial;
     if (trial === undefined || !trial.members.includes(node.fingerprint)) return;
-    const stray = unfollowed(node);
+    const stray = unfollowedValuesOf(node);
     const isConfirmed = [...trial.set, ...trial.unset].every((place) => !stray.has(place.name));
     if (isConfirmed) run?.confirmedAt.set(node.fingerprint, world.time.now);
   }
@@ -56,7 +56,7 @@ export function promotedOnReports(): Check {
     for (const fingerprint of trial.members) {
       const member = world.byFingerprint(fingerprint);
       if (member === undefined || member.lies !== null) continue;
-      const signature = knownReports(leader).get(fingerprint)?.report.signature ?? '';
+      const signature = reportsKnownTo(leader).get(fingerprint)?.report.signature ?? '';
       if (member !== leader && (madeAt.get(signature) ?? 0) < bakedAt)
         return `without a report of ${member.name} after the bake time`;
       if ((run.confirmedAt.get(fingerprint) ?? 0) < bakedAt)
@@ -89,7 +89,7 @@ export function promotedOnReports(): Check {
     afterStep: (world, node) => {
       if (node.process !== null && !startedAt.has(node.process)) startedAt.set(node.process, world.time.now);
       if (runs.size === 0) return null;
-      const signature = knownReports(node).get(node.fingerprint)?.report.signature;
+      const signature = reportsKnownTo(node).get(node.fingerprint)?.report.signature;
       const isNew = signature !== undefined && !madeAt.has(signature);
       if (isNew) madeAt.set(signature, world.time.now);
       // A leader needs no report of its own apps.

@@ -3,7 +3,7 @@
  * older one. Once faults are over, the leader has the newest report of every running member.
  */
 import { type Report, reportText } from '../../node/protocol/index.ts';
-import { knownReports } from '../world/known-reports.ts';
+import { reportsKnownTo } from '../world/known-reports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 
@@ -19,7 +19,7 @@ export function reportsAreGenuine(): Check {
   let before: {
     readonly leader: SimulatedNode;
     readonly starts: number;
-    readonly known: ReturnType<typeof knownReports>;
+    readonly known: ReturnType<typeof reportsKnownTo>;
   } | null = null;
 
   return {
@@ -35,7 +35,7 @@ export function reportsAreGenuine(): Check {
     },
     afterStep: (world, node) => {
       if (node !== world.leader) return null;
-      const known = knownReports(node);
+      const known = reportsKnownTo(node);
       if (known === before?.known) return null;
       const earlier = before?.leader === node && before.starts === node.starts ? before.known : null;
       before = { leader: node, starts: node.starts, known };
@@ -61,7 +61,7 @@ function authorOf(world: World, { key }: Report): string {
 function unheard(world: World): string[] {
   const { membership } = world.leader.context ?? {};
   if (membership === null || membership === undefined || world.leader.lies !== null) return [];
-  const known = knownReports(world.leader);
+  const known = reportsKnownTo(world.leader);
   const isMember = (node: SimulatedNode) =>
     node !== world.leader &&
     node.process !== null &&

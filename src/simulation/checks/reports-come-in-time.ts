@@ -3,7 +3,7 @@
  * links has the payload. A plan says for which of its publishes that is checked, because it is impossible
  * during some faults.
  */
-import { knownReports } from '../world/known-reports.ts';
+import { reportsKnownTo } from '../world/known-reports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 
@@ -14,7 +14,7 @@ export function expectReports(world: World, withinMs: number): void {
   const { leader } = world;
   const atPublish = reachable(world);
   world.later(withinMs, () => {
-    const known = knownReports(leader);
+    const known = reportsKnownTo(leader);
     const seq = leader.version?.seq ?? 0;
     for (const node of reachable(world)) {
       if (!atPublish.has(node) || node.version?.seq !== seq) continue;

@@ -3,10 +3,10 @@
  * a node believes.
  */
 import { verdictsOf } from '../../deploy/rollouts/actors/member-verdicts.ts';
-import { knownReports } from '../world/known-reports.ts';
+import { reportsKnownTo } from '../world/known-reports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import {
-  keyOf,
+  keyInTitle,
   signedApp,
   signedFile,
   signedParam,
@@ -30,7 +30,7 @@ export function signersAllow(): Check {
   );
   const noteAllowed = ({ name, signers, store }: SimulatedNode) => {
     const title = titleOf(store.apps.groveParam(signedParam)?.value ?? '');
-    if (signers.keys?.includes(keyOf(title))) allowed.add(`${name} ${title}`);
+    if (signers.keys?.includes(keyInTitle(title))) allowed.add(`${name} ${title}`);
   };
   return {
     name: 'signers-allow',
@@ -72,7 +72,7 @@ export function assignedAppsRun(): Check {
     afterStep: (world, node) => {
       const { process, signers } = node;
       if (signers.keys === null || process === null) return null;
-      const reportOf = (fp: string) => knownReports(node).get(fp)?.report.signature;
+      const reportOf = (fp: string) => reportsKnownTo(node).get(fp)?.report.signature;
       if (!lacks.has(reportOf(node.fingerprint))) lacks.set(reportOf(node.fingerprint), lackOf(node));
       if (node.context?.membership?.role !== 'leader' || world.time.now < nextLookAt) return null;
       nextLookAt = world.time.now + lookEveryMs;
@@ -103,7 +103,7 @@ export function signedAppsBehind(world: World) {
     // A change that the node's restarts cut short twice is undone, however good it is.
     const mayBeUndone = node.starts > 2 && node.store.apps.app(signedApp)?.phase.is === 'undone';
     const mustFollow =
-      title === '' || (title.includes('good') && keys.includes(keyOf(title)) && !mayBeUndone);
+      title === '' || (title.includes('good') && keys.includes(keyInTitle(title)) && !mayBeUndone);
     return mustFollow ? lackOf(node) : null;
   });
 }

@@ -4,7 +4,7 @@
  */
 import type { Check } from '../world/world.ts';
 import { trialBookOf, watchSigned } from './trial-book.ts';
-import { textOf } from './values-by-the-rules.ts';
+import { openedTextOf } from './values-by-the-rules.ts';
 
 export function triedStaysInTrial(): Check {
   const signed = watchSigned();
@@ -21,7 +21,7 @@ export function triedStaysInTrial(): Check {
         if (book?.inWaves.has(value) === true)
           book.tried.set(value, [...new Set([...(book.tried.get(value) ?? []), ...members])]);
       for (const value of promoted?.set ?? []) {
-        const text = textOf(node, payload, value);
+        const text = openedTextOf(node, payload, value);
         if (text !== undefined) book?.tried.delete(text);
       }
     },

@@ -40,14 +40,14 @@ export function valuesOnLevels({ params, secrets, values = [] }: Payload): reado
 export function textByTheRules(node: SimulatedNode, name: string): string | null | undefined {
   const payload = payloadOnDisk(node);
   const value = payload === null ? undefined : valueByTheRules(payload, node.fingerprint, name);
-  return payload === null || value === undefined ? null : textOf(node, payload, value);
+  return payload === null || value === undefined ? null : openedTextOf(node, payload, value);
 }
 
 /** By node and sealed value, because opening is slow. */
 const openedBy = memoized((_node: SimulatedNode) => new Map<string, string>());
 
 /** Undefined for a secret that this node cannot open. */
-export function textOf(node: SimulatedNode, payload: Payload, value: Value): string | undefined {
+export function openedTextOf(node: SimulatedNode, payload: Payload, value: Value): string | undefined {
   if (!isSealed(value)) return value.value;
   const texts = openedBy(node);
   if (!texts.has(value.value)) {
@@ -74,7 +74,7 @@ export function storedText({ store: { apps } }: SimulatedNode, app: string, para
 }
 
 /** The grove's params whose values an app of the node follows and does not run with, each with the reason. */
-export function unfollowed(node: SimulatedNode): ReadonlyMap<string, string> {
+export function unfollowedValuesOf(node: SimulatedNode): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
   for (const { app, appParam, groveParam, appliedSeq } of node.hasApps ? node.store.apps.mappings() : []) {
     const wanted = textByTheRules(node, groveParam);

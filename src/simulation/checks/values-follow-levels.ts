@@ -16,10 +16,10 @@ import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, Finding, World } from '../world/world.ts';
 import {
   lists,
+  openedTextOf,
   payloadOnDisk,
   textByTheRules,
-  textOf,
-  unfollowed,
+  unfollowedValuesOf,
   valueByTheRules,
   valuesOnLevels,
 } from './values-by-the-rules.ts';
@@ -79,7 +79,9 @@ export function valuesBehind(world: World): readonly Finding[] {
         ({ app, groveParam }) => groveParam === param && !refusing.some((one) => one.app === app),
       ) &&
       (textByTheRules(node, param) !== undefined || isKeyExpected(world, node, payload, param));
-    return [...unfollowed(node)].flatMap(([param, detail]) => (isExpected(param) ? [{ node, detail }] : []));
+    return [...unfollowedValuesOf(node)].flatMap(([param, detail]) =>
+      isExpected(param) ? [{ node, detail }] : [],
+    );
   });
 }
 
@@ -88,7 +90,8 @@ function isKeyExpected({ leader }: World, node: SimulatedNode, payload: Payload,
   const secret = valueByTheRules(payload, node.fingerprint, param);
   if (secret === undefined || !isSealed(secret) || isWithheld(leader, node, payload, secret)) return false;
   return (
-    (secret.on !== undefined || secret.for === undefined) && textOf(leader, payload, secret) !== undefined
+    (secret.on !== undefined || secret.for === undefined) &&
+    openedTextOf(leader, payload, secret) !== undefined
   );
 }
 

@@ -6,7 +6,7 @@ import { storeDamages } from '../world/damaged-store.ts';
 import { crashPoints } from '../world/simulated-disk.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
-import { restoreApps } from './app-instructions.ts';
+import { restoreSimulatedApps } from './app-instructions.ts';
 import { type Lie, lyings } from './lies.ts';
 import { actionsMax, type Fields, nodeMax, nodes, ofNode, ofWorld, timeMax } from './step-kind.ts';
 import { endRestoredTokens } from './token-instructions.ts';
@@ -131,7 +131,7 @@ function restore(node: SimulatedNode, action: Fields<typeof restoreFields>, worl
   node.restore(backups.get(node));
   if (!backups.has(node) || node.process !== null) return;
   endRestoredTokens(world, node);
-  if (action.runsApps) restoreApps(node, world, record);
+  if (action.runsApps) restoreSimulatedApps(node, world, record);
 }
 
 function partOf(parts: readonly (readonly number[])[]): (node: number) => number {

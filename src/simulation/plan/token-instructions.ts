@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import { decodeEnrolmentToken, formatTimestamp, hashOfSecret } from '../../node/protocol/index.ts';
-import { endOf, noteAdmission, tokensOf } from '../checks/ended-tokens-stay-ended.ts';
+import { noteAdmission, tokensOf, whyTokenEnded } from '../checks/ended-tokens-stay-ended.ts';
 import { worldBeganAt } from '../world/node-clock.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import { enrolmentServiceOf } from '../world/simulated-tokens.ts';
@@ -41,7 +41,7 @@ function enrol(world: World, name: string, machine: SimulatedNode | undefined): 
   if (machine === undefined || machine.process === null || machine.onDisk !== null) return;
   const { fingerprint, name: host } = machine;
   const isListed = issuer.context?.membership?.members.includes(fingerprint) === true;
-  const end = endOf(world, token);
+  const end = whyTokenEnded(world, token);
   service.enrol(secret, { fingerprint, key: machine.signer.publicKey, host, machineId: host }, (answer) => {
     world.noted(machine, 'enrolled', answer.ok ? answer.value.label : answer.reason.message);
     if (!answer.ok) return;

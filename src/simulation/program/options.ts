@@ -24,11 +24,11 @@ export class UsageError extends Error {
 
 const nodesMax = 20_000;
 const runsMax = 1_000_000;
-export const inspectDefault = '127.0.0.1:0';
+export const traceAddressDefault = '127.0.0.1:0';
 const growthDefault = [10, 100, 1_000, 10_000];
 
 /** Throws a `UsageError`. */
-export function readOptions(argv: readonly string[]): SimOptions {
+export function readSimOptions(argv: readonly string[]): SimOptions {
   let shown = '';
   const keep = (text: string) => {
     shown += text;
@@ -153,7 +153,7 @@ function toOptions(raw: RawOptions) {
   const { trace = null, states = false, mermaid = null, window = null, plot = null } = raw;
   const files: JobFiles = { trace, states, mermaid, window, plot };
   const growth = raw.growth === undefined ? [] : raw.growth === true ? growthDefault : raw.growth;
-  const inspect = raw.inspect === undefined ? null : raw.inspect === true ? inspectDefault : raw.inspect;
+  const inspect = raw.inspect === undefined ? null : raw.inspect === true ? traceAddressDefault : raw.inspect;
   const writesOne = trace !== null || mermaid !== null || (plot !== null && growth.length === 0);
   const everyScenario = raw.scenario === 'all';
   const isOfMany = raw.seeds > 1 || everyScenario || growth.length > 0;

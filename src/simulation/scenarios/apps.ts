@@ -1,14 +1,14 @@
 /** Scenarios with apps that follow grove params: early, late, slow, failing and offline ones. */
 import type { Action } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
-import { at, boundApp, followers, minute, outage, publishes, second } from './steps.ts';
+import { at, boundApp, followers, minute, outage, publishSteps, second } from './steps.ts';
 
 const app = 'web';
 
 /** The grove has a greeting, and every follower an app that follows it, ten seconds from the beginning. */
 function boundApps(nodes: number): Action[] {
   return [
-    ...publishes(0, 1, second, 'the first'),
+    ...publishSteps(0, 1, second, 'the first'),
     // An app with two params, one of which follows the grove's greeting.
     ...followers(nodes).flatMap((node) => boundApp(node, { params: ['greeting', 'motto'] })),
   ];
@@ -41,12 +41,12 @@ export const localApps: readonly Scenario[] = [
           ...outage(node, from, from + random.between(second, 20 * second), how),
         ];
       }),
-      ...publishes(10 * second, 6, 4 * second),
+      ...publishSteps(10 * second, 6, 4 * second),
       ...at(36 * second, { do: 'unset', name: 'greeting' }),
-      ...publishes(45 * second, 5, 4 * second, 'again'),
+      ...publishSteps(45 * second, 5, 4 * second, 'again'),
       ...at(70 * second, { do: 'unmap', node: 1, app, param: 'greeting' }),
       ...at(71 * second, { do: 'set-app', node: 1, app, param: 'greeting', value: 'ours' }),
-      ...publishes(75 * second, 1, second, 'the last'),
+      ...publishSteps(75 * second, 1, second, 'the last'),
     ],
   },
   {
@@ -79,7 +79,7 @@ export const localApps: readonly Scenario[] = [
     write: (random, nodes) => [
       ...boundApps(nodes),
       ...followers(nodes).flatMap((node) => at(9 * second, { do: 'commands', node, app, ms: 5 * second })),
-      ...publishes(15 * second, 5, random.pick([10, 200, 600])),
+      ...publishSteps(15 * second, 5, random.pick([10, 200, 600])),
     ],
   },
   {
@@ -92,9 +92,9 @@ export const localApps: readonly Scenario[] = [
         const how = random.chance(0.3) ? { hangs: true } : { ms: 500, fails: 1 + random.below(7) };
         return at(9 * second, { do: 'commands', node, app, ...how });
       }),
-      ...publishes(10 * second, 1, second, 'the one that fails'),
-      ...publishes(12 * second, 20, 3 * second).map((one) => ({ ...one, name: 'other' })),
-      ...publishes(80 * second, 1, second, 'the last'),
+      ...publishSteps(10 * second, 1, second, 'the one that fails'),
+      ...publishSteps(12 * second, 20, 3 * second).map((one) => ({ ...one, name: 'other' })),
+      ...publishSteps(80 * second, 1, second, 'the last'),
     ],
   },
   {
@@ -109,16 +109,16 @@ export const localApps: readonly Scenario[] = [
         plan: [
           ...boundApps(nodes),
           ...at(15 * second, { do: 'partition', parts: [[node]] }),
-          ...publishes(20 * second, 2, second, 'cut off'),
+          ...publishSteps(20 * second, 2, second, 'cut off'),
           ...at(90 * second, { do: 'mend' }),
           ...at(4 * minute, { do: random.chance(0.5) ? 'stop' : 'crash', node }),
-          ...publishes(4 * minute + 5 * second, 2, second, 'switched off'),
+          ...publishSteps(4 * minute + 5 * second, 2, second, 'switched off'),
           ...at(6 * minute, { do: 'start', node }),
           ...at(8 * minute, { do: 'leave', node }),
-          ...publishes(8 * minute + 5 * second, 2, second, 'gone'),
+          ...publishSteps(8 * minute + 5 * second, 2, second, 'gone'),
           ...at(9 * minute, { do: 'join', node, through: [0] }),
           ...at(9 * minute + 20 * second, { do: 'map', node, app, param: 'greeting', to: 'greeting' }),
-          ...publishes(10 * minute, 2, 5 * second, 'back'),
+          ...publishSteps(10 * minute, 2, 5 * second, 'back'),
         ],
         mustBeIn: [node],
       };
@@ -141,7 +141,7 @@ export const localApps: readonly Scenario[] = [
         );
       const endMs = 10 * second + rounds.length * roundMs;
       return [
-        ...publishes(0, 1, second, 'the first'),
+        ...publishSteps(0, 1, second, 'the first'),
         ...followers(nodes).flatMap((node) => boundApp(node, { confirms: true })),
         ...rounds.flatMap(({ value, after }, round) => [
           ...dying(10 * second + round * roundMs, after),
@@ -149,7 +149,7 @@ export const localApps: readonly Scenario[] = [
         ]),
         // No change has this many steps, so nobody dies any more.
         ...dying(endMs, 1_000),
-        ...publishes(endMs, 1, second, 'the last'),
+        ...publishSteps(endMs, 1, second, 'the last'),
       ];
     },
   },

@@ -2,14 +2,14 @@
 import type { Action } from '../plan/index.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario } from './scenario.ts';
-import { at, minute, publishes, second } from './steps.ts';
+import { at, minute, publishSteps, second } from './steps.ts';
 
 /** A backup, then publishes that the backup does not contain, then the leader's crash. */
 function lostNumbers(random: SeededRandom): Action[] {
   return [
-    ...publishes(0, 2, second),
+    ...publishSteps(0, 2, second),
     ...at(3 * second, { do: 'backup', node: 0 }),
-    ...publishes(4 * second, 1 + random.below(4), 2 * second, 'lost'),
+    ...publishSteps(4 * second, 1 + random.below(4), 2 * second, 'lost'),
     ...at(20 * second, { do: 'crash', node: 0 }, { do: 'restore', node: 0 }),
   ];
 }
@@ -22,7 +22,7 @@ export const restoredMeetsPeers: Scenario = {
   write: (random) => [
     ...lostNumbers(random),
     ...at(25 * second, { do: 'start', node: 0 }),
-    ...publishes(25 * second, 3, random.pick([1, 500, 10_000]), 'after'),
+    ...publishSteps(25 * second, 3, random.pick([1, 500, 10_000]), 'after'),
   ],
 };
 
@@ -38,9 +38,9 @@ export const restoredAlone: Scenario = {
       ...lostNumbers(random),
       ...at(21 * second, { do: 'partition', parts: [[0, ...company]] }),
       ...at(22 * second, { do: 'start', node: 0 }),
-      ...publishes(23 * second, 1 + random.below(5), second, 'again'),
+      ...publishSteps(23 * second, 1 + random.below(5), second, 'again'),
       ...at(2 * minute, { do: 'mend' }),
-      ...publishes(3 * minute, 2, 5 * second, 'together'),
+      ...publishSteps(3 * minute, 2, 5 * second, 'together'),
     ];
   },
 };

@@ -1,7 +1,7 @@
 /** Scenarios with clocks that are wrong. */
 import type { Action } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
-import { at, everybody, minute, outage, publishes, second } from './steps.ts';
+import { at, everybody, minute, outage, publishSteps, second } from './steps.ts';
 
 const skewMs = 10 * minute;
 
@@ -19,7 +19,7 @@ export const wrongClocks: readonly Scenario[] = [
       return [
         ...everybody(nodes).flatMap(set),
         ...everybody(nodes).flatMap(later),
-        ...publishes(second, 10, 6 * second),
+        ...publishSteps(second, 10, 6 * second),
       ];
     },
   },
@@ -30,16 +30,19 @@ export const wrongClocks: readonly Scenario[] = [
     nodes: 7,
     write: (random, nodes) => [
       ...at(0, { do: 'clock', node: 0, skewMs }),
-      ...publishes(second, 4, 40 * second, 'from the future'),
+      ...publishSteps(second, 4, 40 * second, 'from the future'),
       ...outage(nodes - 1, minute, minute + 5 * second),
       ...(random.chance(0.5) ? at(3 * minute, { do: 'clock', node: 0, skewMs: 0 }) : []),
-      ...publishes(3 * minute + second, 1, second, 'the last one'),
+      ...publishSteps(3 * minute + second, 1, second, 'the last one'),
     ],
   },
   {
     name: 'leader-clock-behind',
     about: 'The leader’s clock is ten minutes slow: what it publishes looks old, and is taken.',
     nodes: 7,
-    write: () => [...at(0, { do: 'clock', node: 0, skewMs: -skewMs }), ...publishes(second, 4, 10 * second)],
+    write: () => [
+      ...at(0, { do: 'clock', node: 0, skewMs: -skewMs }),
+      ...publishSteps(second, 4, 10 * second),
+    ],
   },
 ];

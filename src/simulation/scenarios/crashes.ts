@@ -3,7 +3,7 @@ import type { Action } from '../plan/index.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { crashPoints } from '../world/simulated-disk.ts';
 import type { Scenario } from './scenario.ts';
-import { at, boundApp, followers, publishes, second } from './steps.ts';
+import { at, boundApp, followers, publishSteps, second } from './steps.ts';
 
 interface Death {
   readonly point: (typeof crashPoints)[number];
@@ -62,7 +62,7 @@ export const crashes: readonly Scenario[] = [
         const dying = random.sample(followers(nodes), Math.ceil(nodes / 3));
         return [
           ...at(from, ...dying.map((node) => ({ do: 'crash' as const, node, ...death }))),
-          ...publishes(from, 1, second, `death ${index}`),
+          ...publishSteps(from, 1, second, `death ${index}`),
           ...dying.flatMap((node) => at(from + random.between(second, 10 * second), { do: 'start', node })),
         ];
       }),
@@ -73,7 +73,7 @@ export const crashes: readonly Scenario[] = [
       'Members die before and after they store what their apps take, while a command runs, and before and after they store how it ended.',
     nodes: 6,
     write: (random, nodes) => [
-      ...publishes(0, 1, second, 'the first'),
+      ...publishSteps(0, 1, second, 'the first'),
       ...followers(nodes).flatMap((node) => [
         ...boundApp(node),
         ...at(9 * second, { do: 'commands', node, app: 'web', ms: random.between(second, 15 * second) }),
@@ -88,8 +88,8 @@ export const crashes: readonly Scenario[] = [
         const isLast = index === appDeaths.length - 1;
         return [
           ...at(from + laterMs, ...dying.map((node) => ({ do: 'crash' as const, node, ...point }))),
-          ...publishes(from, 1, second, `death ${index}`),
-          ...publishes(from + 10 * second, isLast ? 0 : 1, second, meanwhile),
+          ...publishSteps(from, 1, second, `death ${index}`),
+          ...publishSteps(from + 10 * second, isLast ? 0 : 1, second, meanwhile),
           ...dying.flatMap((node) =>
             at(from + random.between(4 * second, 20 * second), { do: 'start', node }),
           ),

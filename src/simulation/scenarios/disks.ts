@@ -1,7 +1,7 @@
 /** Scenarios with full or slow disks. */
 import type { Action } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
-import { at, everybody, minute, outage, publishes, second } from './steps.ts';
+import { at, everybody, minute, outage, publishSteps, second } from './steps.ts';
 
 export const fullDisks: Scenario = {
   name: 'full-disks',
@@ -10,7 +10,7 @@ export const fullDisks: Scenario = {
   write: (random, nodes) => {
     const full = random.sample(everybody(nodes), Math.ceil(nodes / 2));
     return [
-      ...publishes(0, 12, 5 * second),
+      ...publishSteps(0, 12, 5 * second),
       ...full.flatMap((node): Action[] => {
         const from = random.between(0, 20 * second);
         const restarts = random.chance(0.3) ? outage(node, from + 5 * second, from + 8 * second) : [];
@@ -34,6 +34,6 @@ export const slowDisks: Scenario = {
     ...everybody(nodes).flatMap((node) =>
       at(0, { do: 'slow-disk', node, commitMs: random.pick([0, 20, 400, 3_000]) }),
     ),
-    ...publishes(second, 15, second),
+    ...publishSteps(second, 15, second),
   ],
 };

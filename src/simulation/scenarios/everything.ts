@@ -3,7 +3,7 @@ import { type Action, type Instruction, memberLies } from '../plan/index.ts';
 import { someSecret } from '../plan/secret-instructions.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario, Script } from './scenario.ts';
-import { everybody, minute, publishes, second } from './steps.ts';
+import { everybody, minute, publishSteps, second } from './steps.ts';
 
 /** How much happens in a mix. */
 interface Mix {
@@ -49,7 +49,7 @@ function mixed(mix: Mix, random: SeededRandom, nodes: number): Script {
   const { deedsMin, deedsMax, withinMs } = mix;
   const members = random.chance(0.3) ? Math.max(3, nodes - 2) : nodes;
   const liar = random.chance(0.3) ? 1 + random.below(members - 1) : null;
-  const plan: Action[] = publishes(0, mix.publishes, withinMs / mix.publishes);
+  const plan: Action[] = publishSteps(0, mix.publishes, withinMs / mix.publishes);
   const how = random.pick(memberLies);
   if (liar !== null && how !== undefined) plan.push({ at: second, do: 'lie', node: liar, how });
   const changesLeaders = random.chance(mix.changingLeaders);

@@ -2,7 +2,7 @@
 import type { Plan } from '../plan/index.ts';
 import type { Sites } from '../world/sites.ts';
 import type { Scenario } from './scenario.ts';
-import { at, everybody, minute, outage, publishes, second } from './steps.ts';
+import { at, everybody, minute, outage, publishSteps, second } from './steps.ts';
 
 interface Star {
   readonly name: string;
@@ -51,7 +51,7 @@ function scenarioOf({ name, about, hubs, isMetered, faults = [] }: Star): Scenar
       const sites: Sites = { hubs, metered };
       // No fault lasts now, so the leader has everybody's report of this publish within five seconds.
       const last = at(6 * minute, { do: 'publish', value: 'the last one', heardWithinMs: 5 * second });
-      return { sites, plan: [...publishes(0, 2, 10 * second), ...faults, ...last] };
+      return { sites, plan: [...publishSteps(0, 2, 10 * second), ...faults, ...last] };
     },
   };
 }

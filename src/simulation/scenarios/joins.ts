@@ -1,6 +1,6 @@
 /** Scenarios in which nodes join a grove. */
 import type { Scenario } from './scenario.ts';
-import { at, everybody, followers, minute, publishes, second } from './steps.ts';
+import { at, everybody, followers, minute, publishSteps, second } from './steps.ts';
 
 /**
  * Half of the nodes are members. The leader invites the others one by one, and each joins at once through a
@@ -45,7 +45,7 @@ export const leaveAndRejoin: Scenario = {
     return {
       mustBeIn: [still, removed],
       plan: [
-        ...publishes(0, 12, 4 * second),
+        ...publishSteps(0, 12, 4 * second),
         ...at(5 * second, { do: 'leave', node: still }),
         ...at(5 * second + wait, { do: 'join', node: still, through: [host] }),
         ...at(15 * second, { do: 'leave', node: removed }, { do: 'revoke', node: removed }),
@@ -53,7 +53,7 @@ export const leaveAndRejoin: Scenario = {
         ...at(20 * second + 2 * wait, { do: 'join', node: removed, through: [host, 0] }),
         ...at(40 * second, { do: 'leave', node: still }),
         ...at(40 * second + 1, { do: 'join', node: still, through: [0] }),
-        ...publishes(1 * minute, 2, 5 * second),
+        ...publishSteps(1 * minute, 2, 5 * second),
       ],
     };
   },

@@ -4,7 +4,7 @@ import type { Action, Instruction } from '../plan/index.ts';
 import { type FleetChange, sharedSettings, siteSettings } from '../reference-fleet.ts';
 import { SignatureVerdicts, simulatedSigner } from '../world/keys.ts';
 import type { Scenario } from './scenario.ts';
-import { at, followers, outage, publishes, second } from './steps.ts';
+import { at, followers, outage, publishSteps, second } from './steps.ts';
 
 const changes = 8;
 const everyMs = 4 * second;
@@ -23,7 +23,7 @@ export const thousandNodes: Scenario = {
       // Two warm-up publishes build the broadcast tree before the faults begin.
       warmUp: 2,
       plan: [
-        ...publishes(0, changes, everyMs),
+        ...publishSteps(0, changes, everyMs),
         ...[1, 3, 5].flatMap((change) => at(change * everyMs - 1, { do: 'break-links', share: 0.05 })),
         ...some(0.02).flatMap((node): Action[] => {
           const from = random.between(0, changes * everyMs);

@@ -2,7 +2,7 @@
 import type { Action } from '../plan/index.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario } from './scenario.ts';
-import { at, everybody, followers, minute, publishes, second } from './steps.ts';
+import { at, everybody, followers, minute, publishSteps, second } from './steps.ts';
 
 /** Makes nodes 1 and 2 standbys before the first fault. */
 const standbys = [
@@ -13,7 +13,7 @@ const standbys = [
 
 /** Some publishes of one node, which may not be the newest leader. */
 function publishesOf(node: number, from: number, count: number, word: string): Action[] {
-  return publishes(from, count, second, word).map((action) => ({ ...action, node }));
+  return publishSteps(from, count, second, word).map((action) => ({ ...action, node }));
 }
 
 /** Splits the nodes at random into two parts, with node 0 and `with0` in the first. */
@@ -31,10 +31,10 @@ export const leaderChanges: readonly Scenario[] = [
     nodesMin: 4,
     write: (random) => [
       ...standbys,
-      ...publishes(3 * second, 2, second, 'old'),
+      ...publishSteps(3 * second, 2, second, 'old'),
       ...at(8 * second, { do: 'crash', node: 0 }),
       ...at(10 * second + random.below(5_000), { do: 'take-over', node: random.pick([1, 2]) }),
-      ...publishes(20 * second, 3, 2 * second, 'new'),
+      ...publishSteps(20 * second, 3, 2 * second, 'new'),
     ],
   },
   {
@@ -49,7 +49,7 @@ export const leaderChanges: readonly Scenario[] = [
       ...at(10 * second, { do: 'take-over', node: 1 }),
       ...publishesOf(1, 12 * second, random.below(6), 'large side'),
       ...(random.chance(0.5) ? at(2 * minute, { do: 'mend' }) : []),
-      ...publishes(3 * minute, 2, second, 'together'),
+      ...publishSteps(3 * minute, 2, second, 'together'),
     ],
   },
   {
@@ -67,7 +67,7 @@ export const leaderChanges: readonly Scenario[] = [
       ...at(8 * second + random.below(2) * random.below(300), { do: 'take-over', node: 2 }),
       ...publishesOf(1, 9 * second, random.below(4), 'first'),
       ...publishesOf(2, 9 * second, random.below(8), 'second'),
-      ...publishes(3 * minute, 2, second, 'together'),
+      ...publishSteps(3 * minute, 2, second, 'together'),
     ],
   },
   {
@@ -84,7 +84,7 @@ export const leaderChanges: readonly Scenario[] = [
       ...publishesOf(1, 9 * second, random.below(6), 'with the old grant'),
       ...publishesOf(0, 9 * second, random.below(4), 'leader'),
       ...at(minute, { do: 'mend' }),
-      ...publishes(2 * minute, 2, second, 'together'),
+      ...publishSteps(2 * minute, 2, second, 'together'),
     ],
   },
   {
@@ -103,7 +103,7 @@ export const leaderChanges: readonly Scenario[] = [
       ...publishesOf(3, 9 * second, random.below(4), 'third'),
       ...publishesOf(2, 9 * second, random.below(4), 'second'),
       ...at(minute, { do: 'take-over', node: 0 }),
-      ...publishes(3 * minute, 2, second, 'together'),
+      ...publishSteps(3 * minute, 2, second, 'together'),
     ],
   },
   {
@@ -116,17 +116,17 @@ export const leaderChanges: readonly Scenario[] = [
       ...standbys,
       ...at(4 * second, { do: 'backup', node: 0 }, { do: 'crash', node: 4 }),
       ...at(5 * second, { do: 'hand-over', node: 1 }),
-      ...publishes(15 * second, 2, second, 'second term'),
+      ...publishSteps(15 * second, 2, second, 'second term'),
       ...at(20 * second, { do: 'hand-over', node: 2 }),
-      ...publishes(30 * second, 2, second, 'third term'),
+      ...publishSteps(30 * second, 2, second, 'third term'),
       ...at(35 * second, { do: 'hand-over', node: 3 }),
-      ...publishes(45 * second, 2, second, 'fourth term'),
+      ...publishSteps(45 * second, 2, second, 'fourth term'),
       ...(random.chance(0.5)
         ? at(50 * second, { do: 'crash', node: 0 }, { do: 'restore', node: 0 }, { do: 'start', node: 0 })
         : []),
       ...publishesOf(0, 51 * second, 3, 'from the backup'),
       ...at(minute, { do: 'start', node: 4 }),
-      ...publishes(2 * minute, 2, second, 'together'),
+      ...publishSteps(2 * minute, 2, second, 'together'),
     ],
   },
   {
@@ -147,11 +147,11 @@ export const leaderChanges: readonly Scenario[] = [
         ...at(10 * second, { do: 'take-over', node: 1 }),
         ...publishesOf(1, 15 * second, random.below(3), 'second term'),
         ...at(minute, { do: 'take-over', node: random.pick([1, 2]), recovery: true }),
-        ...publishes(70 * second, random.below(3), second, 'recovered'),
+        ...publishSteps(70 * second, random.below(3), second, 'recovered'),
         ...(missesBoth ? at(80 * second, { do: 'start', node: 3 }) : []),
         ...(missesBoth ? at(2 * minute, { do: 'hand-over', node: 3 }) : []),
         ...at(3 * minute, { do: 'start', node: 0 }),
-        ...publishes(5 * minute, 2, second, 'together'),
+        ...publishSteps(5 * minute, 2, second, 'together'),
       ];
     },
   },
@@ -173,7 +173,7 @@ export const leaderChanges: readonly Scenario[] = [
       ...at(50 * second, { do: 'start', node: 1 }),
       ...publishesOf(1, 90 * second, 2, 'first'),
       ...at(2 * minute, { do: 'mend' }),
-      ...publishes(3 * minute, 2, second, 'together'),
+      ...publishSteps(3 * minute, 2, second, 'together'),
     ],
   },
   {
@@ -187,7 +187,7 @@ export const leaderChanges: readonly Scenario[] = [
       plan: [
         ...standbys,
         ...at(5 * second, { do: 'hand-over', node: 1 }),
-        ...publishes(15 * second, 2, second, 'second term'),
+        ...publishSteps(15 * second, 2, second, 'second term'),
         ...at(18 * second, { do: 'invite', node: nodes - 1 }),
         ...at(20 * second, { do: 'join', node: nodes - 1, through: [1] }),
         ...(random.chance(0.5)
@@ -196,7 +196,7 @@ export const leaderChanges: readonly Scenario[] = [
         ...at(26 * second, { do: 'take-over', node: 0 }),
         ...publishesOf(1, 27 * second, random.below(5), 'successor'),
         ...publishesOf(0, 27 * second, random.below(5), 'again'),
-        ...publishes(3 * minute, 2, second, 'together'),
+        ...publishSteps(3 * minute, 2, second, 'together'),
       ],
     }),
   },
@@ -210,7 +210,7 @@ export const leaderChanges: readonly Scenario[] = [
       ...at(6 * second, { do: 'take-over', node: 1 }),
       ...publishesOf(1, 7 * second, random.below(3), 'alone'),
       ...at(20 * second, { do: 'start', node: 0 }),
-      ...publishes(minute, 2, second, 'together'),
+      ...publishSteps(minute, 2, second, 'together'),
     ],
   },
   /** Whoever has the leader's key and a copy of its disk does as it likes; the recovery key ends it. */
@@ -244,7 +244,7 @@ export const leaderChanges: readonly Scenario[] = [
           ...at((20 + random.below(30)) * second, { do: 'take-over', node: 3, recovery: true }),
           ...publishesOf(stolen, minute, random.below(4), 'thief after it'),
           ...at(2 * minute, { do: 'take-over', node: stolen }),
-          ...publishes(3 * minute, 2, second, 'rescued'),
+          ...publishSteps(3 * minute, 2, second, 'rescued'),
         ],
       };
     },
@@ -260,14 +260,14 @@ export const leaderChanges: readonly Scenario[] = [
       return {
         mustBeIn: [1, ...others],
         plan: [
-          ...publishes(0, 2, second, 'old'),
+          ...publishSteps(0, 2, second, 'old'),
           ...at(3 * second, { do: 'join-instead', node: random.below(nodes), fails: true }),
           ...at(minute, { do: 'crash', node: 0 }),
           ...at(2 * minute, { do: 'found-again', node: 1 }),
           ...others.flatMap((node) =>
             at(2 * minute + random.between(1, 20) * second, { do: 'join-instead', node }),
           ),
-          ...publishes(3 * minute, 2, second, 'new'),
+          ...publishSteps(3 * minute, 2, second, 'new'),
         ],
       };
     },

@@ -4,7 +4,7 @@
  */
 import { type Lie, memberLies } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
-import { at, followers, publishes, second } from './steps.ts';
+import { at, followers, publishSteps, second } from './steps.ts';
 
 /** One liar in so many nodes. */
 const nodesForEach = 5;
@@ -35,9 +35,9 @@ export const liars: readonly Scenario[] = memberLies.map((how) => ({
   write: (random, nodes) => {
     const lying = random.sample(followers(nodes), Math.max(1, Math.floor(nodes / nodesForEach)));
     return [
-      ...publishes(0, 3, second),
+      ...publishSteps(0, 3, second),
       ...at(3 * second, ...lying.map((node) => ({ do: 'lie' as const, node, how }))),
-      ...publishes(5 * second, 12, 5 * second),
+      ...publishSteps(5 * second, 12, 5 * second),
       // Broken links make every node forget which links were eager.
       ...at(30 * second, { do: 'break-links', share: 0.5 }),
     ];
@@ -51,6 +51,6 @@ export const forkingLeader: Scenario = {
   nodesMin: 3,
   write: (random) => [
     ...at(0, { do: 'lie', node: 0, how: 'fork' }),
-    ...publishes(second, 10, random.pick([200, 3_000])),
+    ...publishSteps(second, 10, random.pick([200, 3_000])),
   ],
 };

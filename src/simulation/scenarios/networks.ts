@@ -1,6 +1,6 @@
 /** Scenarios with networks that lose, repeat and delay datagrams. */
 import type { Scenario } from './scenario.ts';
-import { at, minute, publishes, second } from './steps.ts';
+import { at, minute, publishSteps, second } from './steps.ts';
 
 export const heavyLoss: Scenario = {
   name: 'heavy-loss',
@@ -9,7 +9,7 @@ export const heavyLoss: Scenario = {
   write: (random) => ({
     conditions: { loss: 0.3 },
     fillerBytes: random.pick([0, 12_000]),
-    plan: publishes(0, 10, 3 * second),
+    plan: publishSteps(0, 10, 3 * second),
   }),
 };
 
@@ -20,7 +20,7 @@ export const unrulyNetwork: Scenario = {
   nodes: 15,
   write: () => ({
     conditions: { latencyMs: 150, jitter: 6, duplication: 0.3, loss: 0.02 },
-    plan: publishes(0, 10, 3 * second).flatMap((publish) => [
+    plan: publishSteps(0, 10, 3 * second).flatMap((publish) => [
       publish,
       ...at(publish.at + 50, { do: 'break-links', share: 0.2 }),
     ]),
@@ -33,6 +33,6 @@ export const satellite: Scenario = {
   nodes: 8,
   write: (random) => ({
     conditions: { latencyMs: random.pick([700, 1_200, 2_000]) },
-    plan: [...publishes(0, 5, 7 * second), ...at(2 * minute, { do: 'publish', value: 'the last one' })],
+    plan: [...publishSteps(0, 5, 7 * second), ...at(2 * minute, { do: 'publish', value: 'the last one' })],
   }),
 };

@@ -2,7 +2,7 @@
 import type { Action, Instruction } from '../plan/index.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario } from './scenario.ts';
-import { at, everybody, followers, minute, publishes, second } from './steps.ts';
+import { at, everybody, followers, minute, publishSteps, second } from './steps.ts';
 
 interface Cut extends Pick<Scenario, 'name' | 'about'>, Partial<Pick<Scenario, 'nodes' | 'nodesMin'>> {
   readonly cut: (random: SeededRandom, nodes: number) => Instruction;
@@ -58,11 +58,11 @@ function during(cut: Instruction, random: SeededRandom): Action[] {
   // Shorter than an idle link lives, or longer.
   const lastsMs = random.pick([10 * second, 25 * second, 90 * second, 10 * minute]);
   return [
-    ...publishes(0, 2, 2 * second, 'before'),
+    ...publishSteps(0, 2, 2 * second, 'before'),
     ...at(5 * second, cut),
-    ...publishes(7 * second, 4, lastsMs / 5, 'meanwhile'),
+    ...publishSteps(7 * second, 4, lastsMs / 5, 'meanwhile'),
     ...at(5 * second + lastsMs, { do: 'mend' }),
-    ...publishes(6 * second + lastsMs, 2, 10 * second, 'after'),
+    ...publishSteps(6 * second + lastsMs, 2, 10 * second, 'after'),
   ];
 }
 
@@ -71,7 +71,7 @@ export const partitionFlapping: Scenario = {
   about: 'A cut comes and goes, each time along another line, for seconds or for a minute.',
   nodes: 12,
   write: (random, nodes) => {
-    const plan: Action[] = publishes(0, 20, 6 * second);
+    const plan: Action[] = publishSteps(0, 20, 6 * second);
     let time = second;
     for (let count = 0; count < 10; count += 1) {
       const part = random.sample(everybody(nodes), 1 + random.below(nodes - 1));
@@ -100,16 +100,16 @@ export const revokeDuringPartition: Scenario = {
     return {
       mustBeIn: [back],
       plan: [
-        ...publishes(0, 2, second),
+        ...publishSteps(0, 2, second),
         ...at(5 * second, { do: 'partition', parts: [[far, ...others]] }),
         ...at(8 * second, { do: 'revoke', node: near }, { do: 'revoke', node: far }),
-        ...publishes(9 * second, 2, 2 * second),
+        ...publishSteps(9 * second, 2, 2 * second),
         ...at(10 * second + lastsMs, { do: 'mend' }),
         ...at(later, { do: 'invite', node: back }),
         // Whether or not the node knows of its removal, it has to leave before it can join.
         ...at(later + second, { do: 'leave', node: back }),
         ...at(later + 2 * second, { do: 'join', node: back, through: [0] }),
-        ...publishes(later + 10 * second, 2, 5 * second),
+        ...publishSteps(later + 10 * second, 2, 5 * second),
       ],
     };
   },
@@ -126,11 +126,11 @@ export const revokeAndInviteUnheard: Scenario = {
     return {
       mustBeIn: [node],
       plan: [
-        ...publishes(0, 2, second),
+        ...publishSteps(0, 2, second),
         ...at(5 * second, { do: 'partition', parts: [[node]] }),
         ...at(8 * second, { do: 'revoke', node }),
         ...at(12 * second, { do: 'invite', node }),
-        ...publishes(15 * second, 2, 2 * second),
+        ...publishSteps(15 * second, 2, 2 * second),
         ...at(random.pick([20 * second, 2 * minute]), { do: 'mend' }),
       ],
     };

@@ -2,7 +2,7 @@
 import type { Action } from '../plan/index.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario } from './scenario.ts';
-import { at, everybody, followers, minute, publishes, second } from './steps.ts';
+import { at, everybody, followers, minute, publishSteps, second } from './steps.ts';
 
 /** Cuts the power of the leader and of half the members. Each starts again within `withinMs`. */
 function cut(random: SeededRandom, nodes: number, time: number, withinMs: number): Action[] {
@@ -21,12 +21,12 @@ export const powerCuts: readonly Scenario[] = [
       'All nodes lose power at one moment, just after a publish, and start again at moments of their own.',
     nodes: 12,
     write: (random, nodes) => [
-      ...publishes(0, 3, 2 * second),
+      ...publishSteps(0, 3, 2 * second),
       ...at(4 * second + random.between(0, 200), { do: 'power-cut', nodes: everybody(nodes) }),
       ...everybody(nodes).flatMap((node) =>
         at(10 * second + random.between(0, minute), { do: 'start', node }),
       ),
-      ...publishes(2 * minute, 2, 5 * second, 'after'),
+      ...publishSteps(2 * minute, 2, 5 * second, 'after'),
     ],
   },
   {
@@ -40,11 +40,11 @@ export const powerCuts: readonly Scenario[] = [
         const last = from + 4 * 300;
         const back = last + random.between(second, 10 * second);
         return [
-          ...publishes(from, 5, 300, `round ${round}`),
+          ...publishSteps(from, 5, 300, `round ${round}`),
           // The cut hits between the last publish and the end of its flushes.
           ...cut(random, nodes, last + random.between(0, 1_200), 10 * second),
           ...at(back + 1_200, { do: 'start', node: 0 }),
-          ...publishes(back + 1_200, 3, random.pick([1, 500, 5_000]), `after ${round}`),
+          ...publishSteps(back + 1_200, 3, random.pick([1, 500, 5_000]), `after ${round}`),
         ];
       }),
   },
@@ -55,14 +55,14 @@ export const powerCuts: readonly Scenario[] = [
     nodes: 9,
     nodesMin: 4,
     write: (random, nodes) => [
-      ...publishes(0, 2, second),
+      ...publishSteps(0, 2, second),
       ...at(3 * second, { do: 'backup', node: 0 }),
-      ...publishes(4 * second, 5, 300, 'not in the backup'),
+      ...publishSteps(4 * second, 5, 300, 'not in the backup'),
       // By this time every member has received the last payload and none has flushed it.
       ...cut(random, nodes, 5_200 + random.between(600, 900), 20 * second),
       ...at(7 * second, { do: 'restore', node: 0, recovers: true }),
       ...at(random.between(7 * second, 20 * second), { do: 'start', node: 0 }),
-      ...publishes(35 * second, 3, second, 'after'),
+      ...publishSteps(35 * second, 3, second, 'after'),
     ],
   },
   {
@@ -75,11 +75,11 @@ export const powerCuts: readonly Scenario[] = [
       const off = [0, ...random.sample(followers(nodes), nodes - 2)];
       return [
         ...at(3 * second, { do: 'backup', node: 0 }),
-        ...publishes(5 * second, 1, second, 'not in the backup'),
+        ...publishSteps(5 * second, 1, second, 'not in the backup'),
         ...at(5 * second + random.between(600, 900), { do: 'power-cut', nodes: off }),
         ...at(7 * second, { do: 'restore', node: 0, recovers: true }),
         ...off.flatMap((node) => at(9 * second, { do: 'start', node })),
-        ...publishes(9 * second + 10, 3, second, 'after'),
+        ...publishSteps(9 * second + 10, 3, second, 'after'),
       ];
     },
   },

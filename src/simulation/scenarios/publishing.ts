@@ -1,6 +1,6 @@
 /** Scenarios in which the leader publishes often, or large payloads. */
 import type { Scenario } from './scenario.ts';
-import { at, minute, publishes, second } from './steps.ts';
+import { at, minute, publishSteps, second } from './steps.ts';
 
 export const publishStorm: Scenario = {
   name: 'publish-storm',
@@ -8,7 +8,7 @@ export const publishStorm: Scenario = {
   nodes: 15,
   write: (random) => ({
     fillerBytes: random.pick([0, 6_000, 30_000]),
-    plan: publishes(0, 100, random.pick([1, 20, 150])),
+    plan: publishSteps(0, 100, random.pick([1, 20, 150])),
   }),
 };
 
@@ -21,7 +21,7 @@ export const starvedLinks: Scenario = {
     fillerBytes: 40_000,
     plan: [
       ...at(0, { do: 'conditions', bytesPerMs: 8 }),
-      ...publishes(second, 6, random.pick([500, 5_000, 20_000])),
+      ...publishSteps(second, 6, random.pick([500, 5_000, 20_000])),
       ...at(4 * minute, { do: 'publish', value: 'the last one' }),
     ],
   }),

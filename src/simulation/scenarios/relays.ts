@@ -1,7 +1,7 @@
 /** Scenarios in which members that relay reports to the leader crash. */
 import type { Action } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
-import { at, followers, minute, outage, publishes, second } from './steps.ts';
+import { at, followers, minute, outage, publishSteps, second } from './steps.ts';
 
 const rounds = 6;
 
@@ -16,7 +16,7 @@ export const relaysDie: Scenario = {
     const far = followers(nodes).filter((node) => !near.includes(node));
     return [
       ...at(0, { do: 'cut-one-way', from: [0], to: far }, { do: 'cut-one-way', from: far, to: [0] }),
-      ...publishes(50 * second, 5, 2 * second, 'before'),
+      ...publishSteps(50 * second, 5, 2 * second, 'before'),
       ...Array.from({ length: rounds }, (_, round): Action[] => {
         const from = (round + 2) * minute;
         const dying = random.sample(near, random.between(1, Math.ceil(near.length / 2)));

@@ -3,7 +3,7 @@
  * recovery.
  */
 import type { Scenario } from './scenario.ts';
-import { at, everybody, minute, publishes, second } from './steps.ts';
+import { at, everybody, minute, publishSteps, second } from './steps.ts';
 
 export const removedAsksOn: Scenario = {
   name: 'removed-asks-on',
@@ -21,13 +21,13 @@ export const removedAsksOn: Scenario = {
       ...at(2 * second, { do: 'stop', node: 2 }, { do: 'crash', node: 5 }),
       ...at(4 * second, { do: 'revoke', node: 3 }, { do: 'revoke', node: 4 }, { do: 'revoke', node: 5 }),
       ...at(6 * second, { do: 'lie', node: 4, how: 'understate' }),
-      ...publishes(8 * second, 3, second, 'after the removal'),
+      ...publishSteps(8 * second, 3, second, 'after the removal'),
       // Node 2 has missed the removals, and so has no payload that it may send.
       ...at(20 * second + random.below(2) * 5 * second, { do: 'start', node: 2 }),
       ...at(22 * second, { do: 'start', node: 5 }),
       ...restarts(3),
       ...restarts(4),
-      ...publishes(30 * second, 40, second, 'while they ask'),
+      ...publishSteps(30 * second, 40, second, 'while they ask'),
     ];
   },
 };
@@ -57,7 +57,7 @@ export const patientThief: Scenario = {
         ...at((30 + 3 * nodes) * second, { do: 'take-over', node: 3, recovery: true }),
         // The thief's standby has no grant any more.
         ...at(13 * minute, { do: 'take-over', node: 2 }),
-        ...publishes(14 * minute, 2, second, 'rescued'),
+        ...publishSteps(14 * minute, 2, second, 'rescued'),
       ],
     };
   },

@@ -1,7 +1,7 @@
 /** Nodes that start together, or that stop, by a clean shutdown or a crash, and start again. */
 import type { Action } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
-import { at, everybody, followers, hour, minute, outage, publishes, second } from './steps.ts';
+import { at, everybody, followers, hour, minute, outage, publishSteps, second } from './steps.ts';
 
 export const rollingRestarts: Scenario = {
   name: 'rolling-restarts',
@@ -13,7 +13,7 @@ export const rollingRestarts: Scenario = {
       const how = random.chance(0.5) ? 'stop' : 'crash';
       return outage(node, from, from + 2 * second + random.between(second, 4 * second), how);
     }),
-    ...publishes(second, nodes, 6 * second),
+    ...publishSteps(second, nodes, 6 * second),
   ],
 };
 
@@ -29,11 +29,11 @@ export const leaderAwayForAWeek: Scenario = {
       return outage(node, from, from + minute);
     });
     return [
-      ...publishes(0, 1, second, 'before'),
+      ...publishSteps(0, 1, second, 'before'),
       ...at(second, { do: 'stop', node: 0 }),
       ...restarts,
       ...at(back, { do: 'start', node: 0 }),
-      ...publishes(back + 10 * second, 2, 5 * second, 'after'),
+      ...publishSteps(back + 10 * second, 2, 5 * second, 'after'),
     ];
   },
 };
@@ -43,5 +43,5 @@ export const coldStart: Scenario = {
   name: 'cold-start',
   about: 'Every node starts at once, and the leader publishes three times.',
   nodes: 12,
-  write: () => publishes(0, 3, 5 * second),
+  write: () => publishSteps(0, 3, 5 * second),
 };

@@ -11,7 +11,7 @@ export function at(time: number, ...instructions: readonly Instruction[]): Actio
 }
 
 /** `count` publishes, one every `everyMs`. */
-export function publishes(from: number, count: number, everyMs: number, word = 'value'): Action[] {
+export function publishSteps(from: number, count: number, everyMs: number, word = 'value'): Action[] {
   return Array.from({ length: count }, (_, index) => ({
     do: 'publish' as const,
     value: `${word} ${index + 1}`,

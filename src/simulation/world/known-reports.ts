@@ -8,7 +8,7 @@ type Known = RelayState['known'];
 const none: Known = ByFingerprint.of([]);
 
 /** Returns the identical object until a report changes. */
-export function knownReports(node: SimulatedNode): Known {
+export function reportsKnownTo(node: SimulatedNode): Known {
   return relayOf(node)?.known ?? none;
 }
 

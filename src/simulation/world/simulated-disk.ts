@@ -33,7 +33,7 @@ interface DiskConditions {
 }
 
 /** The store as one process of the node uses it. A dead process cannot write any more. */
-export function diskOf(store: DeployNodeStore, around: DiskConditions): DeployStore {
+export function withDiskConditions(store: DeployNodeStore, around: DiskConditions): DeployStore {
   const refuse = () => {
     if (around.isDead()) throw new StoreError('io', 'the process is gone');
     if (around.isFull()) throw new StoreError('disk_full', 'the disk is full: make room');

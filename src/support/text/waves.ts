@@ -50,12 +50,12 @@ export function readWave(texts: readonly string[], members: readonly Named[]): R
   // A label such as "Clinic 7, Nelson" is one name.
   const known = new Set(members.map(({ label }) => foldCase(label)));
   const unmarked = (name: string) => name.replace(nameMark, '');
-  const names = texts.flatMap((one) => (known.has(foldCase(unmarked(one))) ? [one] : namesIn(one)));
+  const names = texts.flatMap((one) => (known.has(foldCase(unmarked(one))) ? [one] : namesInList(one)));
   return { ok: true, value: names.map(unmarked) };
 }
 
 /** The names in a list with commas. */
-export function namesIn(text: string): readonly string[] {
+export function namesInList(text: string): readonly string[] {
   return text
     .split(',')
     .map((name) => name.trim())

@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { readFleet } from '../../../src/deploy/operate/fleet/read-fleet.ts';
 import { releasesOf } from '../../../src/deploy/operate/fleet/releases.ts';
-import { progressOf } from '../../../src/deploy/operate/fleet/version-progress.ts';
+import { progressOfVersion } from '../../../src/deploy/operate/fleet/version-progress.ts';
 import { completeReleaseLog } from '../../../src/deploy/releases/actors/keep-release-log.ts';
 import { operator } from '../../actors/test-grove.ts';
 import { places, ReleaseGrove } from './release-grove.ts';
@@ -248,7 +248,7 @@ it('the leader has stored the reports when it says that a version is in effect',
   sites.grove.advance(4_000);
   const stored = () => sites.leader.store.reports().find(({ fingerprint }) => fingerprint === own(3));
   expect(stored()?.report.seq).toBe(seq - 1);
-  await progressOf(sites.view, seq);
+  await progressOfVersion(sites.view, seq);
   expect(stored()?.report.seq).toBe(seq);
 });
 

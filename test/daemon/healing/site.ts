@@ -18,7 +18,7 @@ import SqliteDatabase from 'better-sqlite3';
 import { expect, onTestFinished, vi } from 'vitest';
 import type { NodeOptions } from '../../../src/daemon/node-options.ts';
 import type { RecordedValue } from '../../../src/deploy/apps/ports/recorded-app.ts';
-import { appsIn, shortHashOf } from '../../../src/deploy/apps/store/recorded-apps.ts';
+import { recordedAppsIn, shortHashOf } from '../../../src/deploy/apps/store/recorded-apps.ts';
 import { rolloutOf } from '../../../src/deploy/operate/fleet/rollout.ts';
 import { writeRecoveryFile } from '../../../src/node/store/healing/recovery-file.ts';
 import { readRecoveryFile } from '../../../src/node/store/index.ts';
@@ -119,7 +119,8 @@ export function recorded({ dataDir, system }: OperatedNode, release: string): Pr
   return soon(() => {
     const node = readRecoveryFile(dataDir)?.node;
     expect(node).toMatchObject({ way: { confirmed: { seq: system.membership?.version.seq } } });
-    const values = node?.is === 'member' ? (appsIn(node)?.apps ?? []).flatMap((app) => app.values) : [];
+    const values =
+      node?.is === 'member' ? (recordedAppsIn(node)?.apps ?? []).flatMap((app) => app.values) : [];
     const releases = values.filter(({ name }) => name === 'release').map(({ kept }) => kept);
     expect(releases).toMatchObject([{ good: release }, { good: release }]);
   });
@@ -161,7 +162,8 @@ export function forgetDefinitions(dataDir: string): Promise<void> {
 
 /** Leaves only the hash of this param's value, as 0.4.0 does beyond 64 KiB. */
 export function forgetValue(dataDir: string, param: string): Promise<void> {
-  const values = appsIn(readRecoveryFile(dataDir)?.node ?? {})?.apps.flatMap((app) => app.values) ?? [];
+  const values =
+    recordedAppsIn(readRecoveryFile(dataDir)?.node ?? {})?.apps.flatMap((app) => app.values) ?? [];
   const hashes = values.flatMap(({ name, kept }) => (name === param ? shortHashOf(kept) : []));
   // A long value has its hash in its place already, and its text under that hash.
   const forget = (value: RecordedValue) =>

@@ -8,7 +8,7 @@ import { brotli } from '../../../src/deploy/files/brotli.ts';
 import { applyDelta, makeDelta } from '../../../src/deploy/files/rules/delta.ts';
 import {
   basesBetween,
-  blockBytes,
+  fileBlockBytes,
   type Manifest,
   packObject,
   predecessorOf,
@@ -108,7 +108,7 @@ describe('the bases', () => {
     files: Object.entries(sizes).map(([path, size]) => ({
       path,
       isExecutable: false,
-      size: size * blockBytes,
+      size: size * fileBlockBytes,
       blocks: Array.from({ length: Math.ceil(size) }, (_, index) => `${path}#${index}`),
     })),
   });

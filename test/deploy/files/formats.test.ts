@@ -2,10 +2,10 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  blockBytes,
   encodeFileFrame,
   encodeManifest,
   type FileFrame,
+  fileBlockBytes,
   readFileFrame,
   readManifest,
   type SourceFile,
@@ -15,7 +15,7 @@ import { encodeHex } from '../../../src/node/protocol/index.ts';
 const hex = (bytes: number) => fc.uint8Array({ minLength: bytes, maxLength: bytes }).map(encodeHex);
 
 function file(path: string, size = 1): SourceFile {
-  const blocks = Array.from({ length: Math.ceil(size / blockBytes) }, (_, index) =>
+  const blocks = Array.from({ length: Math.ceil(size / fileBlockBytes) }, (_, index) =>
     `${size}a${index}`.padStart(64, '0'),
   );
   return { path, size, blocks, isExecutable: size % 2 === 0 };
@@ -26,7 +26,7 @@ const directory = (files: readonly SourceFile[]) => encodeManifest({ kind: 'dire
 // g[verify source.manifest]
 describe('a manifest', () => {
   const name = fc.string({ unit: fc.constantFrom(...'a .-é\\\u2028🌳'), maxLength: 6 });
-  const files = fc.array(fc.tuple(name, name, fc.nat(3 * blockBytes), fc.nat(7))).map((rows) =>
+  const files = fc.array(fc.tuple(name, name, fc.nat(3 * fileBlockBytes), fc.nat(7))).map((rows) =>
     rows.map(([folder, inner, size, dice], index) => {
       const path = `d${index % 2}/x${folder}/${inner}${index}`;
       return dice === 0 ? link(path, `../${inner}`) : file(path, size);

@@ -3,7 +3,7 @@ import { userInfo } from 'node:os';
 import { definitionSchemas } from '../../../src/deploy/apps/index.ts';
 import type { AppDefinition, AppValues } from '../../../src/deploy/apps/rules/index.ts';
 import type { AppChanges, ChangeHandler, ChangeOutcome, ReadObject } from '../../../src/deploy/ports.ts';
-import { blockBytes, encodeManifest, pinOfSource } from '../../../src/deploy/rules.ts';
+import { encodeManifest, fileBlockBytes, pinOfSource } from '../../../src/deploy/rules.ts';
 import { refOf } from '../../../src/simulation/world/simulated-blocks.ts';
 
 /** By path. A name that ends with `.sh` is executable, and a text such as `-> ../a` is a link. */
@@ -25,8 +25,8 @@ export function sourceTasks(port: () => AppChanges, sign = (text: string) => tex
           return { path, isExecutable: false, size: 0, blocks: [], link: content.slice(3) };
         const bytes = typeof content === 'string' ? Buffer.from(content) : content;
         const blocks = Array.from(
-          { length: Math.ceil(bytes.length / blockBytes) },
-          (_, index) => add(bytes.subarray(index * blockBytes, (index + 1) * blockBytes)).sha256,
+          { length: Math.ceil(bytes.length / fileBlockBytes) },
+          (_, index) => add(bytes.subarray(index * fileBlockBytes, (index + 1) * fileBlockBytes)).sha256,
         );
         return { path, isExecutable: path.endsWith('.sh'), size: bytes.length, blocks };
       },

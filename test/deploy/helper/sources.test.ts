@@ -17,7 +17,7 @@ import { readingSources } from '../../../src/deploy/apps/actors/app-fetches.ts';
 import { definitionNotes, definitionSchemas, parseDefinitionFile } from '../../../src/deploy/apps/index.ts';
 import { isTemporary, nestedTargets } from '../../../src/deploy/apps/rules/index.ts';
 import { createHelperClient, portOf } from '../../../src/deploy/helper/index.ts';
-import { blockBytes } from '../../../src/deploy/rules.ts';
+import { fileBlockBytes } from '../../../src/deploy/rules.ts';
 import { Programs } from '../../../src/simulation/world/programs.ts';
 import { refOf } from '../../../src/simulation/world/simulated-blocks.ts';
 import { SimulatedFiles } from '../../../src/simulation/world/simulated-files.ts';
@@ -170,7 +170,7 @@ describe('the helper', () => {
   // g[verify copies.streamed] g[verify copies.kept]
   it('brings back the original of a program, of which the journal has only hashes', async () => {
     const { at, program, change, undo, state } = machine();
-    const [original, carried] = [randomBytes(2 * blockBytes), randomBytes(2 * blockBytes + 1)];
+    const [original, carried] = [randomBytes(2 * fileBlockBytes), randomBytes(2 * fileBlockBytes + 1)];
     mkdirSync(at(''), { mode: 0o755 });
     writeFileSync(at('till'), original, { mode: 0o700 });
     const found = () => [refOf(readFileSync(at('till'))), statSync(at('till')).mode & 0o777];

@@ -1,7 +1,7 @@
 /** The leader's check of a params file with a value for each of very many sites. */
 import { expect, it, onTestFinished } from 'vitest';
 import { checkApps, findingOf } from '../../../src/deploy/apps/index.ts';
-import { judge } from '../../../src/deploy/operate/review/checks.ts';
+import { runChecks } from '../../../src/deploy/operate/review/checks.ts';
 import { reviewOf } from '../../../src/deploy/operate/review/review.ts';
 import { operator, TestGrove } from '../../actors/test-grove.ts';
 import { example } from '../protocol/fixtures.ts';
@@ -32,7 +32,7 @@ it('a change is checked on the sites that it changes, and an unchanged file on a
   const namedSince = async (before: typeof after) => {
     const wanted = { kind: 'settings', set: after.values } as const;
     const request = { call, way: 'file' as const, wanted, secretValues: [], options: {} };
-    const { findings } = await judge(reviewOf(request, before, after));
+    const { findings } = await runChecks(reviewOf(request, before, after));
     return findings.map(({ members }) => members);
   };
   expect(await namedSince(withWrongAddresses(1_099))).toEqual([['site-7']]);

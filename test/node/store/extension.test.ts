@@ -2,7 +2,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { appsIn, shortHashOf } from '../../../src/deploy/apps/store/recorded-apps.ts';
+import { recordedAppsIn, shortHashOf } from '../../../src/deploy/apps/store/recorded-apps.ts';
 import { type DeployNodeStore, deployStoreExtension } from '../../../src/deploy/store/index.ts';
 import { rejoinRouteNote } from '../../../src/node/ports/index.ts';
 import { HealingStore, type NodeStore, openStore, readRecoveryFile } from '../../../src/node/store/index.ts';
@@ -88,5 +88,7 @@ it('writes long values first, and the apps behind the fields of the node', async
   ]);
   expect(file.longValues).toEqual({ [shortHashOf(kept)]: kept });
   expect(file.node.apps).toMatchObject([{ values: [{ kept: shortHashOf(kept) }] }]);
-  expect(appsIn(readRecoveryFile(directory)?.node ?? {})?.apps).toMatchObject([{ values: [{ kept }] }]);
+  expect(recordedAppsIn(readRecoveryFile(directory)?.node ?? {})?.apps).toMatchObject([
+    { values: [{ kept }] },
+  ]);
 });

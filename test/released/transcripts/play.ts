@@ -7,7 +7,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { expect, vi } from 'vitest';
 import type { CtlIo } from '../../../src/cli/index.ts';
-import { commandWords } from '../../../src/cli/words.ts';
+import { wordsOfCommandOption } from '../../../src/cli/words.ts';
 import { makeSigningKey } from '../../deploy/apps/signing-key.ts';
 import { type CtlRun, createPlace, type Daemon, deadlineMs } from '../../processes/support.ts';
 import { jsonFacts, textFacts } from './facts.ts';
@@ -75,7 +75,7 @@ async function playOnce(programs: Programs, steps: readonly string[], isJson: bo
         '--data-dir',
         place.directory(node),
         ...(isJson ? ['--json'] : []),
-        ...commandWords(filled, step),
+        ...wordsOfCommandOption(filled, step),
       ];
       const run = await piped(programs, argv, env);
       if (target !== undefined) writeFileSync(`${home}/${target}`, run.stdout);

@@ -40,7 +40,7 @@ interface Findings {
 const well = appStatus({});
 
 // g[impl report.app-list]
-export function listApps(
+export function listAppsForReport(
   apps: AppStore,
   { troubles, statuses, assigned }: Findings,
   live: LiveApps,

@@ -27,7 +27,7 @@ import {
   sharedTargets,
   withValues,
 } from '../rules/index.ts';
-import { isSecret, knownSecrets, readApp } from './app-values.ts';
+import { isSecretParam, knownSecrets, readApp } from './app-values.ts';
 import { definitionsToRun } from './file-owners.ts';
 import { isLastGood, runningValues } from './last-good.ts';
 import { mappingsProblem, redefineApp, targetProblem } from './redefine-app.ts';
@@ -70,7 +70,8 @@ function runsWith(ports: DeployPorts, row: AppRow): AppValues {
   const wanted = effectiveValues(row.definition, readApp({ ports }, row).values);
   const running = runningValues({ ports }, row) ?? {};
   const differing = Object.keys(wanted).filter((name) => wanted[name] !== (running[name] ?? null));
-  const isHidden = (name: string) => isSecret(row.definition, name) || row.lastGood?.sealed.includes(name);
+  const isHidden = (name: string) =>
+    isSecretParam(row.definition, name) || row.lastGood?.sealed.includes(name);
   return Object.fromEntries(differing.map((name) => [name, isHidden(name) ? null : (running[name] ?? null)]));
 }
 

@@ -61,7 +61,7 @@ export function pendingValues(parts: ValueNeeds, app: string): readonly (Pending
 /**
  * The secrets that the app follows after `plan`, and whose key the leader has yet to publish for this member.
  */
-export function awaitedSecrets(
+export function secretsAwaitedByApp(
   parts: ValueNeeds,
   { definition, mappings }: HeldApp,
   plan: AppPlan,

@@ -25,7 +25,7 @@ import {
   skipsSteps,
   undoneIn,
 } from '../rules/index.ts';
-import { goodStampOf, isSecret, readApp, stampOf } from './app-values.ts';
+import { goodStampOf, isSecretParam, readApp, stampOf } from './app-values.ts';
 import { keptValues } from './later-values.ts';
 
 type GoodNeeds = { readonly ports: Pick<DeployPorts, 'store' | 'secrets'> };
@@ -165,7 +165,7 @@ export function copyLastGood(
   };
   const sealed = new Set(copy.sealed.filter((name) => !Object.hasOwn(replaced, name)));
   const values = mapValues({ ...copy.values, ...replaced }, (value, param) => {
-    if (value === null || sealed.has(param) || !isSecret(next, param)) return value;
+    if (value === null || sealed.has(param) || !isSecretParam(next, param)) return value;
     sealed.add(param);
     // The same key seals the app's own value in this step, and that failure is reported.
     const result = needs.ports.secrets.seal(value, { app: definition.name, param });

@@ -6,7 +6,7 @@ import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import { isParamKind, isSecretKind } from '../../../node/protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppDefinition } from '../rules/index.ts';
-import { isSecret, knownSecrets, openSecrets, readApp } from './app-values.ts';
+import { isSecretParam, knownSecrets, openSecrets, readApp } from './app-values.ts';
 import { groveValueOf } from './grove-value.ts';
 
 export type DiagnoseNeeds = {
@@ -46,7 +46,7 @@ function publishedSecrets(
   return follows.flatMap(([appParam, groveParam]) => {
     const row = needs.ports.store.apps.groveParam(groveParam);
     if (row === null) return [];
-    const isHidden = isSecret(definition, appParam) || (isParamKind(row.kind) && isSecretKind(row.kind));
+    const isHidden = isSecretParam(definition, appParam) || (isParamKind(row.kind) && isSecretKind(row.kind));
     return isHidden ? [groveValueOf(needs, row).value] : [];
   });
 }

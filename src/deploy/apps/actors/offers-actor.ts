@@ -26,7 +26,7 @@ import { cannotBeTaken, isMoveDue } from './assigned-change.ts';
 import type { VerifiedDefinitions } from './file-owners.ts';
 import { groveActor } from './operator-events.ts';
 import { redefineApp } from './redefine-app.ts';
-import { creationEvents, creationProblem, seedOf } from './registry-actor.ts';
+import { creationEvents, creationProblem, seedOfApp } from './registry-actor.ts';
 
 type OffersNeeds = Needs<'files' | 'log', 'store' | 'clock' | 'signer' | 'secrets' | 'actions' | 'verifier'>;
 type Round = OffersNeeds & { readonly assignments: AssignmentStore };
@@ -227,7 +227,7 @@ function beginApp(round: Round, text: AssignedText, definition: AppDefinition): 
   else files.added();
   return [
     { type: 'app.happened', events: creationEvents(definition, groveActor(apps.groveId() ?? '', text.seq)) },
-    { type: 'app.found', seed: { ...seedOf(storedApp(ports, text.app), []), work: true } },
+    { type: 'app.found', seed: { ...seedOfApp(storedApp(ports, text.app), []), work: true } },
   ];
 }
 

@@ -45,13 +45,21 @@ import {
   targetDefinition,
 } from '../rules/index.ts';
 import type { OperationOutcome } from './app-resources.ts';
-import { goodStampOf, knownSecrets, lostSecret, newsOf, readApp, stampOf, storedApp } from './app-values.ts';
+import {
+  goodStampOf,
+  knownSecrets,
+  lostSecret,
+  newsOfOperation,
+  readApp,
+  stampOf,
+  storedApp,
+} from './app-values.ts';
 import { assignmentOf } from './assigned-change.ts';
 import { filesOfOthers } from './file-owners.ts';
 import { isLastGood, undoTargetOf } from './last-good.ts';
 import { hasNewerData, noteMigrated } from './migrated-releases.ts';
 import { proposeStep } from './phase-writer.ts';
-import { type LogReading, serviceSteps } from './service-logs.ts';
+import { type LogReading, stepsWithServiceLog } from './service-logs.ts';
 import { Slots } from './slots.ts';
 
 type RunNeeds = Needs<
@@ -150,7 +158,7 @@ export function runOperationActor(needs: RunNeeds) {
       let cancelProbe = () => {};
       let reading: LogReading | undefined;
       const readLog = (row: AppRow, failure: AppFailure | null) => {
-        if (failure !== null && serviceSteps.includes(failure.step))
+        if (failure !== null && stepsWithServiceLog.includes(failure.step))
           reading ??= needs.serviceLogs.read(row, inbox);
       };
       // The leader keeps the first reason that it hears in a trial, so the end waits for the log. The steps
@@ -476,7 +484,7 @@ function askPort(
     pace.of(definition.name).interruptedStamp === stampOf(row);
   const skipsSteps = row.lastGood?.isInForce;
   const news = {
-    ...newsOf(held, newest),
+    ...newsOfOperation(held, newest),
     ...task,
     ...window,
     skipsSteps,

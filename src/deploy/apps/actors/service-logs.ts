@@ -17,7 +17,7 @@ import { type DiagnoseNeeds, memberSecrets } from './member-secrets.ts';
 /** The leader hears of the failure only afterwards. */
 const readTimeoutMs = 3_000;
 /** The steps in which the process of a change can die. */
-export const serviceSteps: readonly AppRow['failedStep'][] = ['restart', 'confirm'];
+export const stepsWithServiceLog: readonly AppRow['failedStep'][] = ['restart', 'confirm'];
 
 export interface LogReading {
   /** Calls `next` when the reading has ended, with or without an excerpt. */
@@ -40,7 +40,8 @@ export class ServiceLogs {
   /** Empty unless it is about the app's present definition and values, and their failure. */
   excerptOf(row: AppRow): string {
     const kept = this.#excerpts.get(row.definition.name);
-    const isOfService = [null, 'undo', ...serviceSteps].includes(row.failedStep) && !isRepairing(row.phase);
+    const isOfService =
+      [null, 'undo', ...stepsWithServiceLog].includes(row.failedStep) && !isRepairing(row.phase);
     return isOfService && kept?.stamp === stampOf(row) ? kept.text : '';
   }
 

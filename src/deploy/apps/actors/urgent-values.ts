@@ -8,7 +8,7 @@ import { paramOfApp, parseTimestamp, payloadView } from '../../../node/protocol/
 import type { Needs } from '../../actors/resources.ts';
 import type { PendingMapping } from '../../ports.ts';
 import type { AppDefinition, AppPlan } from '../rules/index.ts';
-import { isSecret } from './app-values.ts';
+import { isSecretParam } from './app-values.ts';
 import { untriedText } from './grove-value.ts';
 import type { BegunChange } from './redefine-app.ts';
 
@@ -22,7 +22,7 @@ export function areFirstValues({ ports }: HistoryNeeds, { held, waiting }: Begun
   return waiting.some(({ appParam, appliedSeq, pendingSeq, misfit }) =>
     appliedSeq === null
       ? ports.store.history({ limit: 1, beforeSeq: pendingSeq }).length === 0
-      : misfit !== null && held.values[appParam] === undefined && isSecret(held.definition, appParam),
+      : misfit !== null && held.values[appParam] === undefined && isSecretParam(held.definition, appParam),
   );
 }
 

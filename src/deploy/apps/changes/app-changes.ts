@@ -1,6 +1,6 @@
 /** The port for changes of apps: it runs the tasks of one app one at a time, in their order. */
 import type { AppChanges, AppTask, ChangeFailure, ChangeHandler, RunningTask } from '../../ports.ts';
-import { change, compare, confirm, forget, prepare, recover, undo } from './change-steps.ts';
+import { compare, confirm, forget, prepare, recover, runChange, undo } from './change-steps.ts';
 import { diagnose } from './diagnose-steps.ts';
 import { type AppChangesParts, drive, type Ending, TaskRun } from './task-run.ts';
 
@@ -65,7 +65,7 @@ export function createAppChanges(parts: AppChangesParts): ClosableChanges {
 
   return {
     prepare: (task, handler) => enqueue(task, handler, (run) => prepare(run, task.isGoodPrepare)),
-    change: (request, handler) => enqueue(request, handler, (run) => change(run, request)),
+    change: (request, handler) => enqueue(request, handler, (run) => runChange(run, request)),
     undo: (request, handler) => enqueue(request, handler, (run) => undo(run, request)),
     confirm: (request, handler) => enqueue(request, handler, (run) => confirm(run, request)),
     diagnose: (request, handler) =>

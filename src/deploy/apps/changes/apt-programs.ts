@@ -3,7 +3,7 @@
 import { printable } from '../../../node/protocol/index.ts';
 import type { HookEnd, HookRun } from '../../ports.ts';
 import { type KnownPackage, packageLockWaitMsMax } from '../rules/index.ts';
-import { problemOf, type Steps, type TaskRun } from './task-run.ts';
+import { problemOfCommand, type Steps, type TaskRun } from './task-run.ts';
 
 export interface Obstacle {
   /** `locked` passes by waiting, and `failed` perhaps with fresh lists. Neither helps against `final`. */
@@ -41,7 +41,7 @@ export function* whenUnlocked(run: TaskRun, steps: () => Attempt): Attempt {
         message: `still locked after ${waitedMs / 60_000} minutes: ${obstacle.message}`,
       };
     // As a program, the pause ends with the task like any other step.
-    const paused = yield* ask(run, ['sleep', String(lockPauseSeconds)]);
+    const paused = yield* askApt(run, ['sleep', String(lockPauseSeconds)]);
     if ('kind' in paused) return paused;
   }
 }
@@ -51,10 +51,10 @@ export function* knownPackages(
   names: readonly string[],
 ): Steps<readonly KnownPackage[] | Obstacle> {
   if (names.length === 0) return [];
-  const native = yield* ask(run, ['dpkg', '--print-architecture']);
+  const native = yield* askApt(run, ['dpkg', '--print-architecture']);
   if ('kind' in native) return native;
   // dpkg-query exits with 1 when it does not know one of the names.
-  const listed = yield* ask(run, queryCommand(names), 1);
+  const listed = yield* askApt(run, queryCommand(names), 1);
   if ('kind' in listed) return listed;
   return [...listed.output.matchAll(/^(\S+)\t(\S*)\t(\S*)\t(\S+) (\S+) (\S+)$/gm)].map(
     ([, name = '', architecture = '', version = '', selection, flag, state = '']) => ({
@@ -77,13 +77,17 @@ export function queryCommand(names: readonly string[]): readonly string[] {
 
 /** Uses `dpkg --audit`, because a list of all packages could exceed the limit on captured output. */
 export function* unfinishedPackages(run: TaskRun): Steps<readonly string[] | Obstacle> {
-  const audit = yield* ask(run, ['dpkg', '--audit'], 1);
+  const audit = yield* askApt(run, ['dpkg', '--audit'], 1);
   if ('kind' in audit) return audit;
   return [...new Set([...audit.output.matchAll(/^ ([a-z0-9]\S+)/gm)].map(([, name = '']) => name))];
 }
 
 /** Runs a program that changes nothing, and whose output is parsed. */
-export function* ask(run: TaskRun, command: readonly string[], exitCodeMax = 0): Steps<HookEnd | Obstacle> {
+export function* askApt(
+  run: TaskRun,
+  command: readonly string[],
+  exitCodeMax = 0,
+): Steps<HookEnd | Obstacle> {
   const end = yield* start(run, command, { isVerbatim: true });
   if ('kind' in end || (!end.timedOut && end.exitCode !== null && end.exitCode <= exitCodeMax)) return end;
   run.print(end.output);
@@ -111,7 +115,7 @@ function* start(
 }
 
 function obstacleOf([program, verb]: readonly string[], end: HookEnd): Obstacle | null {
-  const problem = problemOf(end, timeoutMs);
+  const problem = problemOfCommand(end, timeoutMs);
   if (problem === null) return null;
   const lineOf = (pattern: RegExp) => pattern.exec(end.output)?.[0].trim();
   const lock = lineOf(lockedPattern);

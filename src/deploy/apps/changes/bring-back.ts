@@ -14,7 +14,7 @@ import {
   draftFiles,
   isAnyStepDue,
   nameLeft,
-  newsOf,
+  newsOfRun,
   saveReplaced,
 } from './common-steps.ts';
 import { type Drafted, fileOf, isRendered, needsEntry } from './drafts.ts';
@@ -91,7 +91,7 @@ function* planUndo(run: TaskRun, asked: Undo): Steps<Plan | ChangeFailure> {
   const drafts = values === null ? [] : yield* draftFiles(run, values, stamp, { skipped });
   if (!Array.isArray(drafts)) return drafts;
   const received = values ?? effectiveValues(definition, {});
-  const news = newsOf(run, { ...undo, values: received, operation: 'on_change' }, open);
+  const news = newsOfRun(run, { ...undo, values: received, operation: 'on_change' }, open);
   const targets = [...differingTargets(drafts), ...savedTargets];
   const rechecks = yield* checkCandidates(run, drafts, { news, open, targets });
   if ('step' in rechecks) return rechecks;

@@ -27,10 +27,10 @@ import {
 import { placedLinkAbove, refusalBehind } from './placed-links.ts';
 import { forgetKept } from './placing.ts';
 import { putInForce } from './put-in-force.ts';
-import { noticesOf } from './site-content.ts';
+import { fileNoticesOf } from './site-content.ts';
 import { compareCopies, listCopies } from './source-files.ts';
 import { keepAptWorking } from './source-lists.ts';
-import { collect, keepOnly, recordOf, removeStaged } from './source-store.ts';
+import { collect, keepOnly, recordOfCopies, removeStaged } from './source-store.ts';
 import {
   amendJournal,
   closeJournal,
@@ -40,7 +40,7 @@ import {
   savedFiles,
   writeJournal,
 } from './task-journal.ts';
-import { type Ending, outcomeOf, plainNews, type Steps, type TaskRun, wait } from './task-run.ts';
+import { type Ending, outcomeOfAction, plainNews, type Steps, type TaskRun, wait } from './task-run.ts';
 
 type ComparedFile = Comparison['files'][number];
 
@@ -66,7 +66,7 @@ function* setUpMachine(run: TaskRun, isLastGood: boolean): Ending {
   return failed;
 }
 
-export function* change(run: TaskRun, request: ChangeRequest): Ending {
+export function* runChange(run: TaskRun, request: ChangeRequest): Ending {
   // A definition in which only `confirm` differs counts as confirmed, but its health check is new.
   const refusal = request.isConfirmed && !request.skipsSteps ? null : yield* refuseGivenAway(run, 'render');
   if (refusal !== null) return refusal;
@@ -77,7 +77,7 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
     (yield* listCopies(run)) ?? refuseFormerOwners(run, request) ?? (yield* putInForce(run, request));
   const isGood = failure === null && run.definition.confirm === undefined;
   if (isGood) yield* collect(run, 'good', () => readEntry(run));
-  run.notices = noticesOf(run);
+  run.notices = fileNoticesOf(run);
   return isGood ? yield* keepPackages(run) : failure;
 }
 
@@ -91,7 +91,7 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
   const open = entryOf(run, read);
   const lacksJournal = !read.ok || open?.wasUnreadable === true;
   const failure = yield* bringBack(run, { ...request, open, lacksJournal });
-  run.notices = noticesOf(run, lacksJournal);
+  run.notices = fileNoticesOf(run, lacksJournal);
   const ofPackages = yield* afterUndoSteps(run, request.values !== null, request.reason === 'undo');
   return failure ?? ofPackages;
 }
@@ -99,7 +99,7 @@ export function* undo(run: TaskRun, request: UndoRequest): Ending {
 function* skipSteps(run: TaskRun): Ending {
   run.touch();
   yield* listCopies(run);
-  run.notices = noticesOf(run);
+  run.notices = fileNoticesOf(run);
   return yield* nameLeft(run);
 }
 
@@ -128,7 +128,7 @@ export function* recover(run: TaskRun): Ending {
     killed += yield* wait<number>((resume) => run.parts.runner.stopLeftover(id, resume));
   if (killed > 0) run.remarks.push(`killed ${killed} processes that an operation left running`);
   const open = readJournal(run);
-  if (recordOf(run) !== null) yield* removeStaged(run);
+  if (recordOfCopies(run) !== null) yield* removeStaged(run);
   if (open?.phase !== 'replacing') return null;
   // The manifests only tell the app's own files from edits, so the journal is enough without them.
   yield* listCopies(run);
@@ -159,7 +159,7 @@ export function* compare(
   const unit = name === null ? null : { name, standing: yield* run.unit(mayRemember()) };
   // Only an app with `confirm` is ever undone.
   const lacksJournal = definition.confirm !== undefined && readJournal(run)?.wasUnreadable === true;
-  const notices = noticesOf(run, lacksJournal);
+  const notices = fileNoticesOf(run, lacksJournal);
   const found = { files, unit, ...(notices.length > 0 && { notices }) };
   if (definition.signed === undefined) return found;
   const { removable, left } = yield* droppedFiles(run, mayRemember);
@@ -177,7 +177,7 @@ function* compareRendered(
   let outcome =
     link !== null
       ? refusalBehind(link, render.target)
-      : yield* outcomeOf(run.parts.actions.compareFile, request);
+      : yield* outcomeOfAction(run.parts.actions.compareFile, request);
   if (!outcome.ok && link === null && isEarlierDefinition === true)
     outcome = yield* compareWithJournal(run, request, outcome);
   const comparison = outcome.ok ? outcome.result : null;
@@ -210,5 +210,5 @@ function* compareWithJournal(
     render: { ...render, template: isBinary ? '{{text | from-base64}}' : '{{{text}}}', template_file: null },
     values: { text: isBinary ? encodeBase64(bytes) : text },
   };
-  return yield* outcomeOf(run.parts.actions.compareFile, verbatim);
+  return yield* outcomeOfAction(run.parts.actions.compareFile, verbatim);
 }

@@ -57,7 +57,7 @@ export function saveReplaced(
 }
 
 /** If the commands last received unconfirmed values, the changes are calculated against those values. */
-export function newsOf(run: TaskRun, asked: Omit<HookNews, 'app'>, open: JournalEntry | null): HookNews {
+export function newsOfRun(run: TaskRun, asked: Omit<HookNews, 'app'>, open: JournalEntry | null): HookNews {
   // `asked` is the whole request, whose known secrets must not travel on.
   const { operation, reason, groveSeq, values, changes, window, windowEnd } = asked;
   const { app } = run;

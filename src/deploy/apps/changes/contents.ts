@@ -1,6 +1,6 @@
 /** Compares contents, whether they are bytes in memory or the hashes of blocks. */
 
-import { blockBytes } from '../../files/rules/manifest.ts';
+import { fileBlockBytes } from '../../files/rules/manifest.ts';
 import type { AppContent, FileRights } from '../../ports.ts';
 import { contentDigest } from '../rules/index.ts';
 
@@ -9,7 +9,7 @@ export function hasSameBytes(one: AppContent, other: AppContent): boolean {
     return (
       one.bytes.length === other.bytes.length && one.bytes.every((byte, index) => byte === other.bytes[index])
     );
-  return linkOf(one) === linkOf(other) && hashesOf(one).join() === hashesOf(other).join();
+  return linkTargetOf(one) === linkTargetOf(other) && hashesOf(one).join() === hashesOf(other).join();
 }
 
 export function differenceOfCopy(
@@ -17,7 +17,7 @@ export function differenceOfCopy(
   wanted: AppContent,
 ): 'content' | 'mode' | 'owner or group' | null {
   if (!hasSameBytes(found, wanted)) return 'content';
-  if (found.mode !== wanted.mode && linkOf(wanted) === undefined) return 'mode';
+  if (found.mode !== wanted.mode && linkTargetOf(wanted) === undefined) return 'mode';
   const { uid = found.uid, gid = found.gid } = wanted;
   return uid === found.uid && gid === found.gid ? null : 'owner or group';
 }
@@ -53,13 +53,13 @@ export function digestOf(content: AppContent): string {
 }
 
 /** The text of a symbolic link. */
-export function linkOf(content: AppContent | null | undefined): string | undefined {
+export function linkTargetOf(content: AppContent | null | undefined): string | undefined {
   return content != null && 'link' in content ? content.link : undefined;
 }
 
 function hashesOf(content: AppContent): readonly string[] {
   if ('blocks' in content) return content.blocks;
-  return Array.from({ length: Math.ceil(content.bytes.length / blockBytes) }, (_, index) =>
-    contentDigest(content.bytes.subarray(index * blockBytes, (index + 1) * blockBytes)),
+  return Array.from({ length: Math.ceil(content.bytes.length / fileBlockBytes) }, (_, index) =>
+    contentDigest(content.bytes.subarray(index * fileBlockBytes, (index + 1) * fileBlockBytes)),
   );
 }

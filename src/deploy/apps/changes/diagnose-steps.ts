@@ -4,7 +4,7 @@ import { diagnoseTimeoutMsMax } from '../../../node/protocol/index.ts';
 import type { DiagnoseRequest } from '../../ports.ts';
 import { isCarriedPackage, readPackage } from '../rules/index.ts';
 import { queryCommand } from './apt-programs.ts';
-import { recordOf } from './source-store.ts';
+import { recordOfCopies } from './source-store.ts';
 import { type Ending, plainNews, type Steps, type TaskRun } from './task-run.ts';
 
 const journalLines = 200;
@@ -37,7 +37,7 @@ function* printFacts(run: TaskRun): Ending {
 /** The journal comes first, because a long diagnosis loses its beginning. */
 function sectionsOf(run: TaskRun): { readonly [title: string]: readonly string[] } {
   const { restart, packages = [] } = run.definition;
-  const carried = packages.some(isCarriedPackage) ? (recordOf(run)?.packages ?? []) : [];
+  const carried = packages.some(isCarriedPackage) ? (recordOfCopies(run)?.packages ?? []) : [];
   const names = [...packages.filter((entry) => !isCarriedPackage(entry)).map(readPackage), ...carried].map(
     ({ name }) => name,
   );

@@ -12,7 +12,7 @@ import type { AppRender, AppValues } from '../rules/index.ts';
 import { hasSameBytes } from './contents.ts';
 import { putBackForOthers, takenAway } from './dropped-files.ts';
 import { placedLinkAbove } from './placed-links.ts';
-import { type Copy, failedStep, outcomeOf, type Steps, type TaskRun } from './task-run.ts';
+import { type Copy, failedStep, outcomeOfAction, type Steps, type TaskRun } from './task-run.ts';
 
 export interface Drafted extends Omit<FileDraft, 'content' | 'found'> {
   readonly render: AppRender;
@@ -31,7 +31,7 @@ export function* draftAll(
   const drafts: Drafted[] = [];
   for (const render of renders) {
     const request = renderRequest(run, render, values, stamp);
-    const draft = yield* outcomeOf(run.parts.actions.draftFile, request);
+    const draft = yield* outcomeOfAction(run.parts.actions.draftFile, request);
     if (!draft.ok) return failedStep('render', draft.failure);
     const missing = placedLinkAbove(run, render.target) !== null && {
       found: null,

@@ -23,7 +23,7 @@ import { digestOf, hasSameBytes, modeInSeal } from './contents.ts';
 import { placedLinkAbove } from './placed-links.ts';
 import { depthOf, directoriesOf, removeEmptied, withKeepAdvice } from './source-directories.ts';
 import { unwrittenCopy } from './task-ledger.ts';
-import { outcomeOf, type Steps, type TaskRun } from './task-run.ts';
+import { outcomeOfAction, type Steps, type TaskRun } from './task-run.ts';
 
 /** The seal of a file that the node has deleted: its absence is no drift. */
 export const takenAway = 'taken away';
@@ -250,13 +250,13 @@ export function* readTarget(
 ): Steps<ActionOutcome<FoundFile | FoundCopy | null>> {
   if (isCopy) return yield* inspect(run, target);
   if (placedLinkAbove(run, target) !== null) return { ok: true, result: null };
-  return yield* outcomeOf(run.parts.actions.readFile, target);
+  return yield* outcomeOfAction(run.parts.actions.readFile, target);
 }
 
 export function* inspect(run: TaskRun, target: string): Steps<ActionOutcome<FoundCopy | null>> {
   if (placedLinkAbove(run, target) !== null) return { ok: true, result: null };
   const seen = lastSeen(run, target);
-  const found = yield* outcomeOf(run.copies.inspect, { target, seen });
+  const found = yield* outcomeOfAction(run.copies.inspect, { target, seen });
   if (!found.ok || found.result === null) return withKeepAdvice(run, target, found);
   const { content, seal } = found.result;
   if (seal !== seen?.seal) run.seen.set(target, { ...content, seal });

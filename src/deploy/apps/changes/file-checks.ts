@@ -19,7 +19,14 @@ import { type AppCommand, type AppValues, candidateMark, fileNameOf, type HookNe
 import { type Drafted, draftAll, fileOf, isAsWritten, isSameFile, isWritten } from './drafts.ts';
 import { isAsListed } from './dropped-files.ts';
 import { withStaged } from './source-store.ts';
-import { type Ending, failureOf, outcomeOf, type QuietCheck, type Steps, type TaskRun } from './task-run.ts';
+import {
+  type Ending,
+  failureOfStep,
+  outcomeOfAction,
+  type QuietCheck,
+  type Steps,
+  type TaskRun,
+} from './task-run.ts';
 
 /**
  * `inPlace`: when all new files are in place, because the check may read the broken file that the candidate
@@ -166,9 +173,9 @@ function* withCandidate(
     return yield* withStaged(run, files, (directory) => useAt(`${directory}/${name}`));
   }
   const stage = (bytes: Uint8Array | null) =>
-    outcomeOf(run.parts.actions.stageFile, { app: run.app, target, bytes });
+    outcomeOfAction(run.parts.actions.stageFile, { app: run.app, target, bytes });
   const staged = yield* stage(candidate.bytes);
-  if (!staged.ok) return failureOf('check', staged);
+  if (!staged.ok) return failureOfStep('check', staged);
   const failure = yield* useAt(staged.result);
   const removed = yield* stage(null);
   if (!removed.ok) run.remarks.push(removed.failure.message);

@@ -19,11 +19,11 @@ import {
   readPackage,
   sourceListText,
 } from '../rules/index.ts';
-import { act, ask, knownPackages, updateLists, whenUnlocked } from './apt-programs.ts';
+import { act, askApt, knownPackages, updateLists, whenUnlocked } from './apt-programs.ts';
 import { amendNote, openChange, readNote } from './package-note.ts';
 import { installAll, installListed, withListed } from './package-steps.ts';
 import { keepAptWorking, listPath, type Problem, putList, resolveConflicts } from './source-lists.ts';
-import { recordOf } from './source-store.ts';
+import { recordOfCopies } from './source-store.ts';
 import type { Ending, Steps, TaskRun } from './task-run.ts';
 
 type Altered = EarlierPackage & { readonly now: KnownPackage | undefined };
@@ -157,7 +157,7 @@ function describeLeft({ name, version, now }: Altered): string {
 export function* installMissing(run: TaskRun): Steps<void> {
   const { packages = [] } = run.definition;
   const named = packages.filter((entry) => !isCarriedPackage(entry)).map(readPackage);
-  const carried = named.length < packages.length ? (recordOf(run)?.packages ?? []) : [];
+  const carried = named.length < packages.length ? (recordOfCopies(run)?.packages ?? []) : [];
   const names = [...named.filter(({ isRemoval }) => !isRemoval), ...carried].map(({ name }) => name);
   const known = yield* knownPackages(run, names);
   if ('kind' in known) return void run.remarks.push(known.message);
@@ -240,7 +240,7 @@ function* answerDebconf(run: TaskRun): Ending {
 function* wantedList(run: TaskRun): Steps<string | undefined | Problem> {
   const { repositories } = run.definition;
   if (repositories === undefined) return undefined;
-  const asked = yield* ask(run, ['/bin/sh', '-c', '. /etc/os-release; printf %s "$VERSION_CODENAME"']);
+  const asked = yield* askApt(run, ['/bin/sh', '-c', '. /etc/os-release; printf %s "$VERSION_CODENAME"']);
   if ('kind' in asked) return asked;
   return asked.output === '' && repositories.some(({ suite }) => suite === undefined)
     ? { message: '/etc/os-release has no VERSION_CODENAME: write `suite`' }

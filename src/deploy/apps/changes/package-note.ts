@@ -3,7 +3,7 @@
  * change writes its first file.
  */
 import type { ChangeFailure, PackageChange, PackageNote } from '../../ports.ts';
-import { failureOf, type TaskRun } from './task-run.ts';
+import { failureOfStep, type TaskRun } from './task-run.ts';
 
 export function readNote(run: TaskRun, app = run.app): PackageNote {
   if (run.definition.user === undefined) return {};
@@ -14,7 +14,7 @@ export function readNote(run: TaskRun, app = run.app): PackageNote {
 
 export function amendNote(run: TaskRun, fields: PackageNote, app = run.app): ChangeFailure | null {
   const written = run.parts.packageNotes?.write(app, { ...readNote(run, app), ...fields });
-  return written === undefined ? null : failureOf('prepare', written);
+  return written === undefined ? null : failureOfStep('prepare', written);
 }
 
 /** Returns the note's unconfirmed change, or a new empty change. */

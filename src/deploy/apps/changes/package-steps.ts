@@ -27,7 +27,7 @@ import {
 import {
   type Attempt,
   act,
-  ask,
+  askApt,
   errorCharactersMax,
   knownPackages,
   type Obstacle,
@@ -37,7 +37,7 @@ import {
 } from './apt-programs.ts';
 import { amendNote, openChange, readNote } from './package-note.ts';
 import { keepAptWorking } from './source-lists.ts';
-import { gather, manifestOf, noteInRecord, recordOf, withStaged } from './source-store.ts';
+import { gather, manifestOf, noteInRecord, recordOfCopies, withStaged } from './source-store.ts';
 import type { Ending, Steps, TaskRun } from './task-run.ts';
 
 /** `source`: of a carried package, the hash of its manifest. */
@@ -106,7 +106,7 @@ export function* installListed(run: TaskRun, listed: readonly Listed[], isChange
   if (failure !== null) return failure;
   // Mark the packages as manual, or `autoremove` would remove those first installed as dependencies.
   const names = listed.flatMap(({ name, isRemoval }) => (isRemoval ? [] : name));
-  const marked = names.length === 0 ? null : yield* ask(run, ['apt-mark', 'manual', ...names]);
+  const marked = names.length === 0 ? null : yield* askApt(run, ['apt-mark', 'manual', ...names]);
   if (marked !== null && 'kind' in marked) run.remarks.push(marked.message);
   const { change } = readNote(run);
   return isChange && change ? amendNote(run, { change: { ...change, isInstalled: true } }) : null;
@@ -121,7 +121,7 @@ function* installBuilds(job: Installation, listed: readonly Listed[]): Ending {
   const { run } = job;
   const carried = listed.flatMap(({ source, ...one }) => (source === undefined ? [] : { ...one, source }));
   if (carried.length === 0) return yield* installAll(job);
-  const before = recordOf(run)?.packages ?? [];
+  const before = recordOfCopies(run)?.packages ?? [];
   const rebuilt = carried.filter((one) =>
     before.some(
       ({ name, version, source }) => name === one.name && version === one.version && source !== one.source,
@@ -144,7 +144,7 @@ function* readCarried(
   path: string,
   others: readonly WantedPackage[],
 ): Steps<WantedPackage | string> {
-  const shown = yield* ask(run, ['dpkg-deb', '--field', path, 'Package', 'Architecture', 'Version']);
+  const shown = yield* askApt(run, ['dpkg-deb', '--field', path, 'Package', 'Architecture', 'Version']);
   if ('kind' in shown) return `cannot be read as a package: ${shown.message}`;
   const field = (title: string) => new RegExp(`^${title}: (.*)$`, 'm').exec(shown.output)?.[1] ?? '';
   const [name, architecture] = [field('Package'), field('Architecture')];
@@ -253,7 +253,7 @@ function* install(job: Installation, due: readonly WantedPackage[], further: rea
   ];
   let planned = '';
   function* simulate(): Attempt {
-    const plan = yield* ask(run, command('--simulate'));
+    const plan = yield* askApt(run, command('--simulate'));
     if ('kind' in plan) return plan;
     planned = plan.output;
     const message = planProblem(plan, wanted, due);

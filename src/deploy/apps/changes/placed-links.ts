@@ -6,7 +6,7 @@
  */
 import type { ActionOutcome, EarlierFile } from '../../ports.ts';
 import { directoryOf, isSamePlace } from '../rules/index.ts';
-import { linkOf } from './contents.ts';
+import { linkTargetOf } from './contents.ts';
 import { unwrittenCopy } from './task-ledger.ts';
 import type { TaskRun } from './task-run.ts';
 
@@ -47,7 +47,7 @@ export function noteComingLinks(
   run: TaskRun,
   files: readonly Pick<EarlierFile, 'target' | 'content'>[],
 ): void {
-  const links = files.filter(({ content }) => linkOf(content) !== undefined);
+  const links = files.filter(({ content }) => linkTargetOf(content) !== undefined);
   for (const { target } of links)
     run.ledger.note(target, { ...(run.ledger.entryOf(target) ?? unwrittenCopy(target)), isLink: true });
   if (links.length > 0) run.ledger.write();

@@ -13,7 +13,7 @@ import type {
   RenderResult,
 } from '../../ports.ts';
 import { isDirectoryTarget } from '../rules/index.ts';
-import { linkOf } from './contents.ts';
+import { linkTargetOf } from './contents.ts';
 import { type Drafted, isWritten } from './drafts.ts';
 import {
   inspect,
@@ -41,7 +41,7 @@ import {
 } from './source-directories.ts';
 import { gather } from './source-store.ts';
 import { unwrittenCopy } from './task-ledger.ts';
-import { type Ending, failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
+import { type Ending, failureOfStep, type Steps, type TaskRun, wait } from './task-run.ts';
 
 type WantedFile = Pick<EarlierFile, 'target' | 'content' | 'isCopy'>;
 
@@ -64,7 +64,7 @@ export function* placeAll(run: TaskRun, drafts: readonly Drafted[]): Ending {
     const stop = 'blocks' in content ? run.stopped('render') : null;
     if (stop !== null) return stop;
     const placed = yield* place(run, { target, content }, madeFrom, makeDirectories);
-    if (!placed.ok) return failureOf('render', placed);
+    if (!placed.ok) return failureOfStep('render', placed);
   }
   return yield* flush(run);
 }
@@ -79,7 +79,7 @@ export function* placeKept(run: TaskRun): Ending {
   for (const { target } of run.definition.render) {
     if (!isDirectoryTarget(target) || placedLinkAbove(run, target) !== null) continue;
     const made = yield* makeDirectories(target);
-    if (!made.ok) return failureOf('render', made);
+    if (!made.ok) return failureOfStep('render', made);
   }
   const missing = new Set(
     run.kept.filter(({ target }) => {
@@ -95,7 +95,7 @@ export function* placeKept(run: TaskRun): Ending {
     if (placed === null || placed.ok) noteKept(run, file.target);
     else if (placed.failure.kind === 'not_permitted')
       remark(run, `a kept file was not placed: ${placed.failure.message}`);
-    else return failureOf('render', placed);
+    else return failureOfStep('render', placed);
   }
   return yield* flush(run);
 }
@@ -121,7 +121,7 @@ export function* removeAll(run: TaskRun, files: readonly RemovableFile[]): Endin
   const directories = directoriesOf(run, files);
   for (const { target, content } of files) {
     const removed = yield* place(run, { target, content: null, isCopy: 'blocks' in content }, '');
-    if (!removed.ok) return failureOf('render', removed);
+    if (!removed.ok) return failureOfStep('render', removed);
     noteDeleted(run, target);
   }
   remark(run, yield* removeEmptied(run, directories, run.targets));
@@ -146,7 +146,7 @@ export function* restoreAll(
       run.remember({ ...placed.result.file, madeFrom: putBackForOthers });
       notePutBack(run, target);
     }
-    failure ??= failureOf('render', placed);
+    failure ??= failureOfStep('render', placed);
     anyChanged ||= placed.ok && placed.result.changed;
     if (placed.ok && content === null && !isLost) noteDeleted(run, target);
   }
@@ -225,7 +225,7 @@ function* place(
       ? run.parts.actions.putFile({ ...request, content }, resume)
       : run.copies.put({ ...request, content, seen: lastSeen(run, target) }, resume),
   );
-  if (run.placedLinks.has(target) || linkOf(content) !== undefined) run.placedLinks.clear();
+  if (run.placedLinks.has(target) || linkTargetOf(content) !== undefined) run.placedLinks.clear();
   if (!placed.ok) return withKeepAdvice(run, target, placed);
   if (placed.result.changed) run.changedFiles.push(target);
   if (content !== null) noteWritten(run, placed.result.file, content, isCreated);
@@ -239,7 +239,7 @@ function* place(
 
 function* flush(run: TaskRun): Ending {
   return run.parts.copiesOf !== undefined
-    ? failureOf('render', yield* wait((resume) => run.copies.flushDirectories(resume)))
+    ? failureOfStep('render', yield* wait((resume) => run.copies.flushDirectories(resume)))
     : null;
 }
 

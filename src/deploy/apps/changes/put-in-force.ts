@@ -9,7 +9,7 @@ import {
   draftFiles,
   isAnyStepDue,
   nameLeft,
-  newsOf,
+  newsOfRun,
   saveReplaced,
   serviceStart,
 } from './common-steps.ts';
@@ -72,7 +72,7 @@ function* planChange(run: TaskRun, request: ChangeRequest): Steps<Plan | ChangeF
   const drafts = yield* draftFiles(run, values, stamp, { replacesEdits });
   if (!Array.isArray(drafts)) return drafts;
   const open = readJournal(run);
-  const news = newsOf(run, request, open);
+  const news = newsOfRun(run, request, open);
   const files = drafts.filter(isRendered).map(fileOf);
   run.hasNewFiles = differFrom(goodFiles(open, values), files);
   const { removable } = yield* droppedFiles(run);

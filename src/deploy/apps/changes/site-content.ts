@@ -45,7 +45,7 @@ export function sizeLimit(run: TaskRun, times: 1 | 2) {
 
 // g[impl report.file-notices]
 /** `lacksJournal`: an undo could not read the journal, and no change has followed. */
-export function noticesOf(run: TaskRun, lacksJournal = false): readonly FileNotice[] {
+export function fileNoticesOf(run: TaskRun, lacksJournal = false): readonly FileNotice[] {
   const { app } = run;
   const about = (kind: FileNotice['kind'], paths: readonly string[] = []): FileNotice[] =>
     paths.slice(0, 1).map((path) => ({ app, kind, path, count: paths.length }));

@@ -11,7 +11,7 @@ import {
   isDirectoryTarget,
 } from '../rules/index.ts';
 import { placedLinkAbove } from './placed-links.ts';
-import { outcomeOf, type Steps, type TaskRun, wait } from './task-run.ts';
+import { outcomeOfAction, type Steps, type TaskRun, wait } from './task-run.ts';
 
 const modeOfDirectory = 0o755;
 
@@ -72,7 +72,7 @@ export function* removeEmptied(
   let problem: string | null = null;
   for (const path of paths) {
     if (spared.has(path) || run.isKept(`${path}/`) || placedLinkAbove(run, path) !== null) continue;
-    const removed = yield* outcomeOf(run.copies.removeDirectory, path);
+    const removed = yield* outcomeOfAction(run.copies.removeDirectory, path);
     if (!removed.ok) problem ??= removed.failure.message;
   }
   return problem;

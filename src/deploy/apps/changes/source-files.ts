@@ -23,7 +23,7 @@ import {
   pinnedSource,
   sourcePathOn,
 } from '../rules/index.ts';
-import { differenceOfCopy, linkOf } from './contents.ts';
+import { differenceOfCopy, linkTargetOf } from './contents.ts';
 import { type Drafted, isWritten } from './drafts.ts';
 import { inspect, isNoted, noteWritten, putBackForOthers, readTarget } from './dropped-files.ts';
 import { formerOwnerAbove } from './owner-checks.ts';
@@ -77,7 +77,7 @@ export function* listCopies(run: TaskRun): Ending {
   run.kept = [...kept.values()];
   const { targets } = run;
   const link = [...directoriesAboveAll(targets)].find(
-    (path) => linkOf(copied.get(path)?.content) !== undefined,
+    (path) => linkTargetOf(copied.get(path)?.content) !== undefined,
   );
   const behind = link && targets.find((target) => target.startsWith(`${link}/`));
   return link && behind ? failedStep('render', refusalBehind(link, behind).failure) : null;
@@ -139,7 +139,7 @@ export function* draftCopies(
     if (found !== null && !isSame) {
       if ((!replacesEdits && staysEdited(run, target, content)) || isTooLarge(target, read.result, content))
         continue;
-      if (linkOf(found) !== undefined && content.link === undefined && !isListedLink(run, target))
+      if (linkTargetOf(found) !== undefined && content.link === undefined && !isListedLink(run, target))
         return {
           step: 'render',
           message: `${target} cannot be read: it is a symbolic link: name the file it leads to`,

@@ -8,9 +8,9 @@
  */
 import type { PackageNote } from '../../ports.ts';
 import { entriesOfList, sourceName, withoutSources } from '../rules/index.ts';
-import { ask, type Obstacle } from './apt-programs.ts';
+import { askApt, type Obstacle } from './apt-programs.ts';
 import { amendNote, readNote } from './package-note.ts';
-import { outcomeOf, type Steps, type TaskRun } from './task-run.ts';
+import { outcomeOfAction, type Steps, type TaskRun } from './task-run.ts';
 
 export type Problem = { readonly message: string };
 
@@ -30,7 +30,7 @@ const conflictPattern = /Conflicting values set for option (\S+) regarding sourc
 const conflictsMax = 64;
 
 export function* listPath(run: TaskRun, app = run.app): Steps<string | Problem> {
-  const asked = yield* ask(run, ['apt-config', 'shell', 'parts', 'Dir::Etc::sourceparts/d']);
+  const asked = yield* askApt(run, ['apt-config', 'shell', 'parts', 'Dir::Etc::sourceparts/d']);
   if ('kind' in asked) return asked;
   const directory = /^parts='(.+\/)'$/m.exec(asked.output)?.[1];
   return directory === undefined
@@ -43,7 +43,7 @@ export function* putList(run: TaskRun, path: string, text: string | undefined): 
   const { yieldedSources = [] } = readNote(run);
   if (!text || yieldedSources.length === 0) return yield* writeList(run, path, text);
   const format = ['--format', '$(REPO_URI) $(RELEASE)', 'Created-By: Packages'];
-  const asked = yield* ask(run, ['apt-get', 'indextargets', '--no-release-info', ...format]);
+  const asked = yield* askApt(run, ['apt-get', 'indextargets', '--no-release-info', ...format]);
   const known = 'kind' in asked ? yieldedSources : asked.output.split('\n').map(sourceName);
   const still = yieldedSources.filter((source) => known.includes(source));
   return (
@@ -66,7 +66,7 @@ export function* keepAptWorking(run: TaskRun): Steps<void> {
  */
 export function* resolveConflicts(run: TaskRun): Steps<Problem | null> {
   for (let count = 0; ; count += 1) {
-    const read = yield* ask(run, ['apt-get', 'update', '--print-uris']);
+    const read = yield* askApt(run, ['apt-get', 'update', '--print-uris']);
     if (!('kind' in read)) return null;
     const problem = count < conflictsMax ? yield* giveWay(run, read) : read;
     if (problem !== null) return problem;
@@ -106,7 +106,7 @@ function* holdersOf(run: TaskRun, source: string): Steps<readonly Holder[] | Pro
   for (const app of appsWithLists(run)) {
     const path = yield* listPath(run, app);
     if (typeof path === 'object') return path;
-    const found = yield* outcomeOf(run.parts.actions.readFile, path);
+    const found = yield* outcomeOfAction(run.parts.actions.readFile, path);
     if (!found.ok) return found.failure;
     const [note, text] = [readNote(run, app), new TextDecoder().decode(found.result?.content.bytes)];
     const entries = entriesOfList(text).filter((entry) => entry.source === source);
@@ -123,10 +123,10 @@ function appsWithLists(run: TaskRun): readonly string[] {
 
 function* writeList(run: TaskRun, target: string, text: string | undefined): Steps<Problem | null> {
   const content = text ? { bytes: new TextEncoder().encode(text), mode: 0o644 } : null;
-  const found = yield* outcomeOf(run.parts.actions.readFile, target);
+  const found = yield* outcomeOfAction(run.parts.actions.readFile, target);
   if (!found.ok) return found.failure;
   const known = found.result && { target, seal: found.result.seal, madeFrom: '' };
   const request = { app: run.app, target, content, known, madeFrom: '', secrets: [] };
-  const put = yield* outcomeOf(run.parts.actions.putFile, { ...request, makesDirectory: true });
+  const put = yield* outcomeOfAction(run.parts.actions.putFile, { ...request, makesDirectory: true });
   return put.ok ? null : put.failure;
 }

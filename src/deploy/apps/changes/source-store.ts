@@ -16,7 +16,7 @@ import type {
   StagedCopy,
 } from '../../ports.ts';
 import { contentDigest, neededSources, pinnedSource, tryLaterExitCode } from '../rules/index.ts';
-import { type Ending, failureOf, outcomeOf, type Steps, type TaskRun, wait } from './task-run.ts';
+import { type Ending, failureOfStep, outcomeOfAction, type Steps, type TaskRun, wait } from './task-run.ts';
 
 /**
  * The node finds a damaged block only by reading it, so a task goes on asking after the first that it misses.
@@ -94,28 +94,28 @@ export function* withStaged(
   files: readonly StagedCopy[],
   use: (directory: string) => Ending,
 ): Ending {
-  const staged = yield* outcomeOf(run.copies.stage, files);
+  const staged = yield* outcomeOfAction(run.copies.stage, files);
   const failure = staged.ok ? yield* use(staged.result) : tryLater(run, staged.failure.message);
   yield* removeStaged(run);
   return failure;
 }
 
 export function* removeStaged(run: TaskRun): Steps<void> {
-  const removed = yield* outcomeOf(run.copies.stage, []);
+  const removed = yield* outcomeOfAction(run.copies.stage, []);
   if (!removed.ok) run.remarks.push(removed.failure.message);
 }
 
 /** Null for an app that has no store. */
-export function recordOf(run: TaskRun): CopiesRecord | null {
+export function recordOfCopies(run: TaskRun): CopiesRecord | null {
   return run.parts.copiesOf === undefined ? null : run.copies.record();
 }
 
 export function noteInRecord(run: TaskRun, change: Partial<CopiesRecord>): ChangeFailure | null {
-  const before = recordOf(run) ?? { good: [], packages: [] };
+  const before = recordOfCopies(run) ?? { good: [], packages: [] };
   const after = { ...before, ...change };
   return JSON.stringify(before) === JSON.stringify(after)
     ? null
-    : failureOf('render', run.copies.writeRecord(after));
+    : failureOfStep('render', run.copies.writeRecord(after));
 }
 
 // g[impl copies.kept]
@@ -128,7 +128,7 @@ export function* collect(
   role: 'tried' | 'good',
   journal: () => JournalEntry | null,
 ): Steps<void> {
-  const record = recordOf(run);
+  const record = recordOfCopies(run);
   if (record === null) return;
   const needed = neededSources(run.definition, run.copies.architecture);
   const own = needed.ok ? needed.value : [];
@@ -149,7 +149,7 @@ export function* collect(
 }
 
 export function* keepOnly(run: TaskRun, hashes: ReadonlySet<string>): Ending {
-  return recordOf(run) && failureOf('render', yield* outcomeOf(run.copies.keepOnly, hashes));
+  return recordOfCopies(run) && failureOfStep('render', yield* outcomeOfAction(run.copies.keepOnly, hashes));
 }
 
 function readStored(run: TaskRun, object: ObjectRef): Steps<Uint8Array | null> {

@@ -11,7 +11,7 @@ import type {
 import { type AppValues, hasSameValues } from '../rules/index.ts';
 import { type Drafted, isAsWritten, isRendered, isWritten, needsEntry } from './drafts.ts';
 import { isAsListed, type RemovableFile } from './dropped-files.ts';
-import { failureOf, type TaskRun } from './task-run.ts';
+import { failureOfStep, type TaskRun } from './task-run.ts';
 
 export function readJournal(run: TaskRun): JournalEntry | null {
   const { render, confirm: judged, signed } = run.definition;
@@ -32,7 +32,7 @@ export function entryOf(run: TaskRun, read: ActionOutcome<JournalEntry | null>):
 
 export function writeJournal(run: TaskRun, entry: JournalEntry | null): ChangeFailure | null {
   run.ledger.write();
-  const failure = failureOf('render', run.parts.journal.write(run.definition, entry));
+  const failure = failureOfStep('render', run.parts.journal.write(run.definition, entry));
   if (failure === null || entry?.earlier.length !== 0 || entry.good !== undefined) return failure;
   // g[impl healing.room-app]
   // There is no file to put back, and the app may be the one that makes room on a full disk.

@@ -105,7 +105,7 @@ export function* wait<Value>(start: (resume: (value: Value) => void) => void): S
 /** A function of the ports for actions and copies. It is called without its object. */
 type Action<Request, Result, Cancel> = (request: Request, done: Done<Result>) => Cancel;
 
-export function outcomeOf<Request, Result>(action: Action<Request, Result, unknown>, request: Request) {
+export function outcomeOfAction<Request, Result>(action: Action<Request, Result, unknown>, request: Request) {
   return wait<ActionOutcome<Result>>((resume) => action(request, resume));
 }
 
@@ -371,7 +371,7 @@ export class TaskRun {
     if (signal !== null && isStepDue({ kind: 'signal', signal }, progress)) {
       const failure =
         this.#begin('signal', null) ??
-        failureOf('signal', yield* outcomeOf(this.parts.actions.signalProcess, signal));
+        failureOfStep('signal', yield* outcomeOfAction(this.parts.actions.signalProcess, signal));
       if (failure !== null) return failure;
     }
     if (restart === null || !(yield* this.#isRestartDue(restart, progress))) return null;
@@ -477,7 +477,7 @@ export class TaskRun {
     if (outcome === null) return this.stopped('confirm');
     const output = `${outcome.ok ? `${address} answered with status ${outcome.result}` : outcome.failure.message}\n`;
     this.#checks.set(healthCheckName, { name: healthCheckName, passed: outcome.ok, exitCode: null, output });
-    return failureOf('confirm', outcome);
+    return failureOfStep('confirm', outcome);
   }
 
   /** Runs a check that is no part of the outcome. */
@@ -517,7 +517,7 @@ export class TaskRun {
     }
     this.print(end.output);
     this.noteExit(end);
-    const problem = problemOf(end, timeout_ms);
+    const problem = problemOfCommand(end, timeout_ms);
     if (problem !== null) return { step, message: `${what} ${problem}` };
     if (end.leftBehind) this.remarks.push(`${what} left processes behind`);
     return null;
@@ -559,7 +559,9 @@ export class TaskRun {
     const outcome = yield* this.#act(this.parts.actions.stopUnits, { id: `${this.#task.id}-restart`, files });
     // A stop that failed or was cut short may have ended a service too.
     if (outcome?.ok !== true || outcome.result.length > 0) this.touch();
-    return outcome === null ? { step: 'restart', message: stoppedMessage } : failureOf('restart', outcome);
+    return outcome === null
+      ? { step: 'restart', message: stoppedMessage }
+      : failureOfStep('restart', outcome);
   }
 
   /**
@@ -632,7 +634,7 @@ export class TaskRun {
     const outcome = yield* this.#act(this.parts.actions.reloadUnits, request);
     if (outcome === null) return { step: 'restart', message: stoppedMessage };
     if (outcome.ok || unit === null || outcome.failure.mayLackRights !== true)
-      return failureOf('restart', outcome);
+      return failureOfStep('restart', outcome);
     // Somebody else changed the unit, and the app's user may only restart it.
     this.remarks.push(outcome.failure.message);
     return null;
@@ -655,7 +657,7 @@ export class TaskRun {
     const after = mayReload ? yield* this.#noteStart(restart) : undefined;
     const hasReloaded = mayReload && after?.note.replacedId === before.note.replacedId;
     this.#restartNote = hasReloaded ? { sinceMs: before.note.sinceMs, replacedId: '' } : before?.note;
-    if (!outcome.ok) return failureOf('restart', outcome);
+    if (!outcome.ok) return failureOfStep('restart', outcome);
     this.#output += outcome.result.output;
     yield* this.unit(true);
     return null;
@@ -704,7 +706,7 @@ export class TaskRun {
   }
 }
 
-export function failureOf(step: AppStepName, outcome: ActionOutcome<unknown>): ChangeFailure | null {
+export function failureOfStep(step: AppStepName, outcome: ActionOutcome<unknown>): ChangeFailure | null {
   return outcome.ok ? null : failedStep(step, outcome.failure);
 }
 
@@ -730,7 +732,7 @@ function secretsIn({ params }: AppDefinition, { values, changes }: HookNews): st
   });
 }
 
-export function problemOf({ exitCode, signal, timedOut }: HookEnd, timeoutMs: number): string | null {
+export function problemOfCommand({ exitCode, signal, timedOut }: HookEnd, timeoutMs: number): string | null {
   if (timedOut) return `took longer than ${timeoutMs / 1_000} s and was stopped`;
   if (exitCode === 0) return null;
   return exitCode === null ? `was ended by ${signal ?? 'a signal'}` : `exited with ${exitCode}`;

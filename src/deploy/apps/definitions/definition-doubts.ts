@@ -15,7 +15,7 @@ import {
   variablesOfParam,
 } from '../rules/index.ts';
 import { jinjaBlock, templateDoubts } from './template-doubts.ts';
-import { readTemplate, show } from './template-syntax.ts';
+import { readTemplate, shownInProblem } from './template-syntax.ts';
 import { unreadWords, variablesIn } from './unread-variables.ts';
 
 export interface Doubt {
@@ -129,7 +129,7 @@ function unfilled(path: Path, tags: readonly string[], remedy: (tag: string) => 
   return tags.map((text) => ({
     path,
     text,
-    message: `${show(text)} stays as it is written, because only templates are filled in: ${remedy(text)}`,
+    message: `${shownInProblem(text)} stays as it is written, because only templates are filled in: ${remedy(text)}`,
   }));
 }
 

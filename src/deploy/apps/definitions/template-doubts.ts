@@ -2,7 +2,14 @@
 import { nameInFile } from '../../../node/protocol/index.ts';
 import type { AppParam } from '../rules/app-types.ts';
 import { falseFlag, trueFlag } from './template.ts';
-import { bracesHint, everyPart, lineAt, type Section, show, type Template } from './template-syntax.ts';
+import {
+  bracesHint,
+  everyPart,
+  lineAt,
+  type Section,
+  shownInProblem,
+  type Template,
+} from './template-syntax.ts';
 
 interface TemplateDoubt {
   /** Of the template, from 1. */
@@ -30,7 +37,7 @@ export function switchDoubt(
   { source }: Template,
   { at, shown, written, isInverted }: Section,
 ): TemplateDoubt {
-  const flag = `{{${isInverted ? '^' : '#'}${show(written)}?}}…{{/${show(written)}?}}`;
+  const flag = `{{${isInverted ? '^' : '#'}${shownInProblem(written)}?}}…{{/${shownInProblem(written)}?}}`;
   const effect = isInverted ? 'is left out' : 'appears';
   return {
     line: lineAt(source, at),
@@ -60,7 +67,7 @@ function jinjaDoubts({ source, parts }: Template, params: readonly AppParam[]): 
     .slice(0, 1)
     .map(({ block, from }) => ({
       line: lineAt(source, source.indexOf(block, from)),
-      message: `${show(block)} is Jinja, and is written into the file as it stands: write ${inPlaceOf(block)}${hasOwnDelimiters ? '' : `. ${bracesHint}`}`,
+      message: `${shownInProblem(block)} is Jinja, and is written into the file as it stands: write ${inPlaceOf(block)}${hasOwnDelimiters ? '' : `. ${bracesHint}`}`,
     }));
 }
 

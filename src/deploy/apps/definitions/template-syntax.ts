@@ -171,7 +171,7 @@ function parse(source: string): readonly Token[] {
 
 /** The parser's complaint in words for somebody who knows no mustache. */
 function syntaxProblem(reason: string): string {
-  const name = show(/"(.*)"$/s.exec(reason)?.[1] ?? '');
+  const name = shownInProblem(/"(.*)"$/s.exec(reason)?.[1] ?? '');
   if (reason.startsWith('Unclosed section'))
     return `the section of {{#${name}}} or {{^${name}}} has no end: {{/${name}}} is missing`;
   if (reason.startsWith('Unopened section'))
@@ -252,7 +252,7 @@ function tagOf(token: Token, written: string, { params, isInList }: Scope): Tag 
   if (name === '%crlf')
     throw new Problem('template', at, '{{%crlf}} must stand at the very beginning of the template');
   if (name === '') throw new ForeignTag(at, `${shown} names no param`);
-  const problem = `${shown}: the app has no param ${show(written)}${written === memberLabelName ? labelHint : ''}`;
+  const problem = `${shown}: the app has no param ${shownInProblem(written)}${written === memberLabelName ? labelHint : ''}`;
   throw new ForeignTag(at, withHint(problem, name, params));
 }
 
@@ -263,10 +263,10 @@ function whatIsRead(written: string, isSection: boolean): Tag['reads'] {
 }
 
 function shownTag([kind, content]: Token): string {
-  if (kind === 'name') return `{{${show(content)}}}`;
-  return kind === '&' ? `{{{${show(content)}}}}` : `{{${kind}${show(content)}}}`;
+  if (kind === 'name') return `{{${shownInProblem(content)}}}`;
+  return kind === '&' ? `{{{${shownInProblem(content)}}}}` : `{{${kind}${shownInProblem(content)}}}`;
 }
 
-export function show(text: string): string {
+export function shownInProblem(text: string): string {
   return printable(text, shownCharactersMax);
 }

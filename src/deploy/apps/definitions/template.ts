@@ -17,7 +17,7 @@ import {
   Problem,
   readTemplate,
   type Section,
-  show,
+  shownInProblem,
   type Tag,
   type Template,
   type TemplateProblem,
@@ -207,7 +207,9 @@ class Writer implements Filled {
     if (value === null) throw noValue(tag, item);
     const text = textOf(value);
     const subject =
-      tag.reads === 'field' ? `${show(tag.name)} in line ${item?.line} of ${param}` : `the value of ${param}`;
+      tag.reads === 'field'
+        ? `${shownInProblem(tag.name)} in line ${item?.line} of ${param}`
+        : `the value of ${param}`;
     this.#used.add(param);
     this.#spend(text.length, tag.at);
     if (tag.helper === bytesHelperName) {
@@ -248,16 +250,16 @@ function itemsOf(value: Json): readonly Json[] {
 }
 
 function noValue(tag: Tag, item: Item | null): Problem {
-  const [name, written] = [show(tag.name), show(tag.written)];
+  const [name, written] = [shownInProblem(tag.name), shownInProblem(tag.written)];
   const remedy = `set one, or write {{#${written}}}…{{/${written}}} around what needs it`;
   if (tag.reads === 'param' || item === null) return refusal(tag, `${name} has no value: ${remedy}`);
   if (!item.fields && item.outer === null) return noRecord(tag, item);
   const problem = `line ${item.line} of ${item.param} has no ${name}: ${remedy}`;
-  return refusal(tag, withHint(problem, tag.name, [...(item.fields?.keys() ?? [])].map(show)));
+  return refusal(tag, withHint(problem, tag.name, [...(item.fields?.keys() ?? [])].map(shownInProblem)));
 }
 
 function noRecord(tag: Tag, { line, param }: Item): Problem {
-  const example = `{"${show(tag.name)}": "…"}`;
+  const example = `{"${shownInProblem(tag.name)}": "…"}`;
   return refusal(
     tag,
     `line ${line} of ${param} is no JSON object: write each record on one line, as ${example}`,

@@ -22,7 +22,7 @@ import { ownFiles, readFile, type TargetFiles } from './replace-file.ts';
 import { shareOf } from './shares.ts';
 import { signalProcess } from './signal-process.ts';
 import { runSystemProgram } from './system-program.ts';
-import { activeUnitsDirectory, showCommand, unitInvocation, unitStanding } from './unit-standing.ts';
+import { activeUnitsDirectory, systemctlShow, unitInvocation, unitStanding } from './unit-standing.ts';
 import { watchFiles } from './watch-files.ts';
 
 export interface AppActionsOptions {
@@ -123,7 +123,7 @@ export function restartUnit(
 function reloadUnits(runner: HookRunner, { id, unit }: ReloadRequest, done: Done<null>): () => void {
   const run = (command: readonly string[], next: Done<HookEnd>) =>
     runSystemProgram(runner, { id, command, timeoutMs: reloadTimeoutMs }, next);
-  let cancel = run(showCommand(unit ?? unitOfSystemd, ['NeedDaemonReload']), (shown) => {
+  let cancel = run(systemctlShow(unit ?? unitOfSystemd, ['NeedDaemonReload']), (shown) => {
     if (!shown.ok && shown.failure.kind === 'timeout') return done(shown);
     const answer = shown.ok ? /^NeedDaemonReload=(yes|no)$/m.exec(shown.result.output)?.[1] : undefined;
     if (answer === undefined || (answer === 'no' && unit !== null)) return done(succeeded);
@@ -152,7 +152,7 @@ function stopUnits(
   if (first === undefined) return deliver(async () => ({ ok: true, result: units }), done);
   const run = (command: readonly string[], next: Done<HookEnd>) =>
     runSystemProgram(runner, { id, command, timeoutMs: stopTimeoutMs }, next);
-  let cancel = run([...showCommand(first, ['ActiveState']), ...others], (shown) => {
+  let cancel = run([...systemctlShow(first, ['ActiveState']), ...others], (shown) => {
     if (!shown.ok && shown.failure.kind === 'timeout') return done(shown);
     const isAnyActive = shown.ok && /^ActiveState=(?!inactive|failed)/m.test(shown.result.output);
     if (!isAnyActive) return done({ ok: true, result: [] });

@@ -15,7 +15,7 @@ import { mkdir, open, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { flushNames, hashOf, orElse, replaceFileDurably } from '../../../support/files/index.ts';
-import { blockBytes, blocksOfFile, type ObjectRef } from '../../files/rules/manifest.ts';
+import { blocksOfFile, fileBlockBytes, type ObjectRef } from '../../files/rules/manifest.ts';
 import type {
   ActionOutcome,
   AppContent,
@@ -253,7 +253,7 @@ function objectReader(directory: string): (object: ObjectRef) => Promise<Uint8Ar
 
 function blocksFrom(directory: string, content: AppContent): BlockAt {
   if ('bytes' in content)
-    return async (index) => content.bytes.subarray(index * blockBytes, (index + 1) * blockBytes);
+    return async (index) => content.bytes.subarray(index * fileBlockBytes, (index + 1) * fileBlockBytes);
   const [read, blocks] = [objectReader(directory), blocksOfFile(content)];
   return async (index) => {
     const bytes = blocks[index] && (await read(blocks[index]));

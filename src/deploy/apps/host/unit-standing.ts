@@ -52,13 +52,13 @@ async function show(
   { id, unit }: Pick<UnitRequest, 'id' | 'unit'>,
   properties: readonly string[],
 ): Promise<readonly string[]> {
-  const program = { id, command: showCommand(unit, properties), timeoutMs: showTimeoutMs };
+  const program = { id, command: systemctlShow(unit, properties), timeoutMs: showTimeoutMs };
   const shown = await new Promise<ActionOutcome<HookEnd>>((resolve) =>
     runSystemProgram(runner, program, resolve),
   );
   return shown.ok ? shown.result.output.split('\n') : [];
 }
 
-export function showCommand(unit: string, properties: readonly string[]): readonly string[] {
+export function systemctlShow(unit: string, properties: readonly string[]): readonly string[] {
   return ['systemctl', 'show', ...properties.map((name) => `--property=${name}`), '--', unit];
 }

@@ -61,7 +61,7 @@ export function refuseBusy({ app }: AppContext, request: AppRequest | null): App
   return sending(...settled(request, { ok: false, reason }));
 }
 
-export function refuseWaiting(context: AppContext): AppStep {
+export function refuseWaitingRequest(context: AppContext): AppStep {
   return { ...refuseBusy(context, context.request), changes: { request: null } };
 }
 

@@ -6,7 +6,7 @@ import type { SavedRows } from '../../../node/store/node-store.ts';
 import type { DeployStore } from '../../ports/deploy-store.ts';
 import { lostAppsNote, type RecordedApp, unconfirmedAppsNote } from '../ports/recorded-app.ts';
 import { completedFrom, withLosses } from './lost-apps.ts';
-import { appsIn, createLocalApps, type RecordedApps, recordedApps } from './recorded-apps.ts';
+import { createLocalApps, type RecordedApps, recordedApps, recordedAppsIn } from './recorded-apps.ts';
 
 const appTables = ['apps', 'app_params', 'grove_param_mappings', 'grove_mapping_progress'];
 
@@ -15,7 +15,7 @@ export function healApps(
   recoveryState: HealableState | LeaderState,
   { at, isCurrent, isWhole, healing }: SavedRows,
 ): void {
-  const recorded = appsIn(recoveryState);
+  const recorded = recordedAppsIn(recoveryState);
   if (recorded === null) return;
   const areWhole = appTables.every(isWhole);
   const areCurrent = isCurrent && areWhole && isWhole('grove_notes');

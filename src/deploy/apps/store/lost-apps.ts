@@ -13,13 +13,19 @@ import type { Healing } from '../../../node/ports/store-care.ts';
 import { isParamKind, isSecretKind, type LostPart } from '../../../node/protocol/index.ts';
 import type { AppStore, DeployStore } from '../../ports.ts';
 import { lostAppsNote, type RecordedApp } from '../ports/recorded-app.ts';
-import { createLocalApps, digestOf, type RecordedApps, recordedApp, shortHashOf } from './recorded-apps.ts';
+import {
+  createLocalApps,
+  type RecordedApps,
+  recordedApp,
+  recordedDigestOf,
+  shortHashOf,
+} from './recorded-apps.ts';
 
 /** Adds what the recovery file lacks from the rows of a damaged database. */
 export function completedFrom(saved: AppStore, recoveryState: RecordedApps): Required<RecordedApps> {
   const found = withoutDefinition(recoveryState).flatMap(({ name, digest }) => {
     const definition = saved.app(name)?.definition;
-    return definition !== undefined && digestOf(definition) === digest ? [definition] : [];
+    return definition !== undefined && recordedDigestOf(definition) === digest ? [definition] : [];
   });
   const apps = recoveryState.apps.map((app) => ({
     ...app,

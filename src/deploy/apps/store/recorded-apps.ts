@@ -43,7 +43,7 @@ export function withApps(
  * The apps with their long values. Null for the recovery file of a node that did not deploy, which says
  * nothing about them.
  */
-export function appsIn(recoveryState: object): RecordedApps | null {
+export function recordedAppsIn(recoveryState: object): RecordedApps | null {
   if (!hasApps(recoveryState)) return null;
   const { definitions = [], apps, longValues } = recoveryState;
   const expand = (kept: Kept) => (typeof kept === 'string' ? (longValues?.[kept] ?? kept) : kept);
@@ -61,7 +61,7 @@ function mapValues(apps: readonly RecordedApp[], map: (kept: Kept) => Kept): rea
 }
 
 export function decisionsIn(recoveryState: LocalState) {
-  return appsIn(recoveryState)?.apps.map((app) => [
+  return recordedAppsIn(recoveryState)?.apps.map((app) => [
     app.name,
     app.digest,
     app.hold,
@@ -127,7 +127,7 @@ export function recordedApp(apps: AppStore, row: AppRow): RecordedApp {
   return {
     name,
     isSigned: definition.signed !== undefined,
-    digest: digestOf(definition),
+    digest: recordedDigestOf(definition),
     ...(definition.signed && hasWindow && isDefinitionGood && { running: definition }),
     isDefinitionGood,
     hasWorked: hasGoodValues,
@@ -164,7 +164,7 @@ function unconfirmedChange(row: AppRow): UnconfirmedChange | null {
   };
 }
 
-export function digestOf(definition: AppDefinition): string {
+export function recordedDigestOf(definition: AppDefinition): string {
   return shortHashOf(definition.signed?.digest ?? definition);
 }
 

@@ -16,7 +16,7 @@ import { restoredAtNote, restoredMark, restoreNote } from '../ports/app-notes.ts
 import { lostAppsNote, type RecordedApp, unconfirmedAppsNote } from '../ports/recorded-app.ts';
 import { afterRestore, isRunFor } from '../rules/index.ts';
 import { restoreApps, unconfirmedIn } from './heal-apps.ts';
-import { appsIn, recordedApps } from './recorded-apps.ts';
+import { recordedApps, recordedAppsIn } from './recorded-apps.ts';
 
 type Store = NodeStore & DeployTables;
 
@@ -69,7 +69,7 @@ export function keepWhatRan(store: Store, recoveryState: RecoveryState): readonl
   if (restore == null || !('way' in recoveryState) || !canCatchUp(store, recoveryState.way)) return [];
   // Release 0.6.0 wrote this field while its recovery file did not tell what the services had run.
   if ('restore' in recoveryState) return [];
-  const recorded = appsIn(recoveryState);
+  const recorded = recordedAppsIn(recoveryState);
   if (recorded === null) return [];
   store.keepNotes(restoreNote.of({ ...restore, hasRecord: true }));
   // The recovery file knows no more than the backup about an app that has not worked since an earlier

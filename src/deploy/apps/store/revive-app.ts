@@ -21,14 +21,14 @@ import {
   type AppFailure,
   type AppPhase,
   afterRestore,
-  changeOf,
   hasPrepare,
   isTemporary,
+  judgedChangeOf,
   prepareMark,
   settledPhase,
 } from '../rules/index.ts';
 import { followedValue, withoutLostApp } from './lost-apps.ts';
-import { digestOf } from './recorded-apps.ts';
+import { recordedDigestOf } from './recorded-apps.ts';
 
 /** The store of apps, in which an app that a healing has lost is revived when its definition comes back. */
 export function revivingApps(
@@ -77,7 +77,7 @@ function reviveApp(apps: AppStore, recorded: RecordedApp): void {
     const nothing = { map: null, values: [], isApplied: false, progress: [], operation: null };
     apps.changeApp({ app, at, generation, durable: true, ...nothing, ...part });
   };
-  const isSameDefinition = digestOf(definition) === recorded.digest;
+  const isSameDefinition = recordedDigestOf(definition) === recorded.digest;
   if (isSameDefinition) {
     for (const { appParam } of apps.mappingsOf(app)) apps.unmap(app, appParam);
     for (const [appParam, groveParam] of Object.entries(recorded.follows))
@@ -106,12 +106,12 @@ function reviveApp(apps: AppStore, recorded: RecordedApp): void {
   ) {
     // The service may already run the unconfirmed change, so resume the change and its probation. As a new
     // change it would wait for a working link, or for its window.
-    const change = { ...changeOf(row()), link: unconfirmed.link };
+    const change = { ...judgedChangeOf(row()), link: unconfirmed.link };
     apps.changeSafety(app, { phase: { is: 'changing', change, isInherited: true } });
   }
   const { phase } = row().pendingRun === 'run' ? afterRestore(row()) : row();
   const isPrepared =
-    recorded.isPrepared && digestOf(definition) === recorded.digest && hasPrepare(definition);
+    recorded.isPrepared && recordedDigestOf(definition) === recorded.digest && hasPrepare(definition);
   const prepared = isPrepared ? prepareMark(definition) : null;
   const { confirmed = [], migratesAfter = null } = recorded;
   apps.changeSafety(app, { phase, hold, restored, prepared, confirmed, migratesAfter });
@@ -137,7 +137,7 @@ function undonePhase(row: AppRow, recorded: RecordedApp, cause: AppFailure): App
   if (recorded.hasWorked && !isGoodKnown) return { is: 'stopped', why: cause.message, resumes: settledPhase };
   return {
     is: 'undone',
-    change: changeOf(row),
+    change: judgedChangeOf(row),
     cause,
     retry: isTemporary(cause) && !cause.isFinal ? 'after-back-off' : 'never',
     templates: null,

@@ -4,7 +4,7 @@
 import { groupedBy } from '../../../node/protocol/index.ts';
 import type { BaseCandidates } from './block-sketch.ts';
 import { basesMax } from './file-frames.ts';
-import { blockBytes, blocksOfFile, type Manifest, type ObjectRef, type SourceFile } from './manifest.ts';
+import { blocksOfFile, fileBlockBytes, type Manifest, type ObjectRef, type SourceFile } from './manifest.ts';
 import type { AppSource } from './source-pins.ts';
 
 /**
@@ -96,8 +96,8 @@ function relativesBy(files: readonly SourceFile[], keyOf: (path: string) => stri
  * blocks at the same distance from the file's end replace the neighbours.
  */
 function blocksNear(old: readonly ObjectRef[], index: number, grownBytes: number): readonly ObjectRef[] {
-  const fromEnd = Math.floor(index - grownBytes / blockBytes);
-  const others = Math.abs(grownBytes) > blockBytes ? [fromEnd, fromEnd + 1] : [index - 1, index + 1];
+  const fromEnd = Math.floor(index - grownBytes / fileBlockBytes);
+  const others = Math.abs(grownBytes) > fileBlockBytes ? [fromEnd, fromEnd + 1] : [index - 1, index + 1];
   return old.filter((_, place) => place === index || others.includes(place));
 }
 

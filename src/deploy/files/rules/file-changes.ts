@@ -11,7 +11,7 @@ export function filesByPath(manifest: Manifest | null): ReadonlyMap<string, Sour
   return new Map(manifest?.files.map((file) => [file.path, file]));
 }
 
-export function hasSameBytes(file: SourceFile, other: SourceFile | undefined): boolean {
+export function hasSameBlocks(file: SourceFile, other: SourceFile | undefined): boolean {
   return file.link === other?.link && file.blocks.join() === other?.blocks.join();
 }
 
@@ -21,7 +21,7 @@ export function fileChanges(before: Manifest | null, after: Manifest): FileChang
   for (const file of after.files) {
     const earlier = left.get(file.path);
     if (earlier === undefined) added.push(file.path);
-    else if (!hasSameBytes(file, earlier) || file.isExecutable !== earlier.isExecutable)
+    else if (!hasSameBlocks(file, earlier) || file.isExecutable !== earlier.isExecutable)
       changed.push(file.path);
     left.delete(file.path);
   }

@@ -12,7 +12,7 @@
  */
 import { exceedsBytes, type Result, utf8Bytes } from '../../../node/protocol/index.ts';
 
-export const blockBytes = 262_144;
+export const fileBlockBytes = 262_144;
 export const sourceBytesMax = 1_073_741_824;
 export const sourceFilesMax = 25_000;
 const firstFormFilesMax = 10_000;
@@ -36,7 +36,7 @@ export interface SourceFile {
   readonly path: string;
   readonly isExecutable: boolean;
   readonly size: number;
-  /** The SHA-256 of each block. Only the last block is shorter than `blockBytes`. */
+  /** The SHA-256 of each block. Only the last block is shorter than `fileBlockBytes`. */
   readonly blocks: readonly string[];
   /**
    * The text of a symbolic link, which has no size and no blocks. No path of a manifest lies below a link.
@@ -147,7 +147,10 @@ export function sumOfSizes(objects: readonly Pick<ObjectRef, 'size'>[]): number 
 }
 
 export function blocksOfFile({ size, blocks }: Pick<SourceFile, 'size' | 'blocks'>): readonly ObjectRef[] {
-  return blocks.map((sha256, index) => ({ sha256, size: Math.min(blockBytes, size - index * blockBytes) }));
+  return blocks.map((sha256, index) => ({
+    sha256,
+    size: Math.min(fileBlockBytes, size - index * fileBlockBytes),
+  }));
 }
 
 /** Each block once, in the order of the files. */
@@ -172,7 +175,7 @@ function fileOfLine(line: string): SourceFile | null {
   const [, bit, digits, hashes = '', path] =
     /^([x-]) (0|[1-9]\d{0,14}) (?:-|([0-9a-f]+)) (.+)$/s.exec(line) ?? [];
   const size = Number(digits);
-  if (path === undefined || hashes.length !== 64 * Math.ceil(size / blockBytes)) return null;
+  if (path === undefined || hashes.length !== 64 * Math.ceil(size / fileBlockBytes)) return null;
   return { path, isExecutable: bit === 'x', size, blocks: hashes.match(/.{64}/g) ?? [] };
 }
 

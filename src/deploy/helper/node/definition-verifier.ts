@@ -11,7 +11,7 @@ import {
   watchFiles,
 } from '../../apps/index.ts';
 import type { DefinitionVerifier, Offer, OfferAnswer } from '../../ports.ts';
-import { type Answer, type Perform, problemOf } from '../calls.ts';
+import { type Answer, type Perform, problemInAnswer } from '../calls.ts';
 import { looksAllowed, runSwitchFiles } from '../run-switch.ts';
 
 // g[impl signed.signers-change]
@@ -72,7 +72,7 @@ function answerOf({ value }: Offer, answer: Answer): OfferAnswer {
       ok: false,
       reason: {
         code: 'app-refused',
-        message: `cannot be verified: ${problemOf(answer)}`,
+        message: `cannot be verified: ${problemInAnswer(answer)}`,
         ...(result === null && { isUnanswered: true }),
       },
     };

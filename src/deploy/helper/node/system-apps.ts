@@ -15,7 +15,7 @@ import { type Perform, performOn, portOf } from '../calls.ts';
 import { helperDirectoryDefault } from '../helper.ts';
 import { createHelperClient, type HelperClient } from '../helper-client.ts';
 import { type InstalledApps, InstalledAppsReader } from '../installed-apps.ts';
-import { offerRequestOf, requestOf } from '../node-requests.ts';
+import { offerRequestOf, requestOfCall } from '../node-requests.ts';
 import { NotedOwners } from '../noted-owners.ts';
 import { openShareWorkers } from '../share-worker.ts';
 import { SignedApps } from '../signed-apps.ts';
@@ -124,7 +124,7 @@ export class SystemApps {
     const withoutHelper: Perform = (call, hear) =>
       call.request.definition.signed === undefined
         ? perform(call, hear)
-        : this.#signed.take(requestOf(call), null, hear, call.request.readObject);
+        : this.#signed.take(requestOfCall(call), null, hear, call.request.readObject);
     const system = this.#helper?.perform ?? withoutHelper;
     this.changes = portOf((call, hear) =>
       (call.request.definition.user === undefined ? plain : system)(call, (answer) => {

@@ -23,7 +23,7 @@ import type { Published, Restarted, Resumed, Retried } from '../contract/publish
 import { askedMembers, retriedMembers } from '../fleet/asked-members.ts';
 import { readFleet } from '../fleet/read-fleet.ts';
 import { type PublishOptions, withNotes } from '../publish/publish.ts';
-import { someOf } from '../review/change-effects.ts';
+import { someOfTexts } from '../review/change-effects.ts';
 
 type RetryRequest = ChangeOptions & { readonly app?: string | undefined; readonly on?: string | undefined };
 type AppRequest = ChangeOptions & { readonly app: string; readonly on: string };
@@ -205,5 +205,7 @@ function obstacleNotes({ held, hurried = [], skips_wait_for }: RetriedMembers): 
 
 /** No sentence without members. */
 function sentence(members: readonly NamedMember[], words: (labels: string) => string): readonly string[] {
-  return members.length === 0 ? [] : [words(someOf(members.map(({ label }) => label).sort(naturalOrder)))];
+  return members.length === 0
+    ? []
+    : [words(someOfTexts(members.map(({ label }) => label).sort(naturalOrder)))];
 }

@@ -44,7 +44,7 @@ import { type Running, RunningWords } from '../words/running-words.ts';
 import { appsOf, type CountedApp, gapTexts } from './member-apps.ts';
 import { canRollBack, rollbackFinder } from './releases.ts';
 import { type AppDefinitions, readDefinitions, runningReleases } from './running-definitions.ts';
-import { type RunningApp, readValues } from './running-values.ts';
+import { type RunningApp, readRunningValues } from './running-values.ts';
 import { repairOf } from './site-facts.ts';
 import { effectReader } from './version-effects.ts';
 
@@ -65,7 +65,7 @@ export async function readMemberApps(
   if (payload === null || verdicts === null || member === undefined) return null;
   const { apps, gap, hostname, addresses } = appsOf(member, payload);
   const everywhere = await instancesOf(apps, verdicts.members, turns);
-  const valuesOf = await readValues(parts, payload, [...everywhere.values()].flat(), turns);
+  const valuesOf = await readRunningValues(parts, payload, [...everywhere.values()].flat(), turns);
   const show = appShower(parts, verdicts, showsOutput, await readDefinitions(parts, payload, apps, turns));
   const shown: MemberApp[] = [];
   for (const app of worstFirst(apps)) {
@@ -158,7 +158,7 @@ export async function readFleet(
     if (turns.isOver()) await turns.pause();
   }
 
-  const valuesOf = await readValues(parts, payload, [...byName.values()].flat(), turns);
+  const valuesOf = await readRunningValues(parts, payload, [...byName.values()].flat(), turns);
   const definitionsOf = await readDefinitions(parts, payload, [...byName.values()].flat(), turns);
   const show = appShower(parts, verdicts, showsOutput, definitionsOf);
   const isRepaired = ({ member, app }: CountedApp) => 'repaired' in repairOf(parts, member, app);
@@ -189,7 +189,7 @@ export async function readFleet(
 
 interface Readers {
   readonly payload: Payload;
-  readonly valuesOf: Awaited<ReturnType<typeof readValues>>;
+  readonly valuesOf: Awaited<ReturnType<typeof readRunningValues>>;
   readonly definitionsOf: (app: CountedApp) => AppDefinitions;
   readonly show: ReturnType<typeof appShower>;
   readonly isRepaired: (app: CountedApp) => boolean;

@@ -24,7 +24,7 @@ import {
 import type { DeployView } from '../../method.ts';
 import type { DeployStore } from '../../ports.ts';
 import { appChangesAt } from '../../releases/actors/app-changes-at.ts';
-import { originOf } from '../../releases/actors/keep-release-log.ts';
+import { originOfRelease } from '../../releases/actors/keep-release-log.ts';
 import type { ReleaseName } from '../../rules.ts';
 import type { SignedDefinition } from '../contract/fleet-results.ts';
 
@@ -93,7 +93,9 @@ export async function releaseIndex({ store, system, clock }: DeployView): Promis
       if (summary === null) continue;
       const { created_at, message, definitions } = summary;
       // After a gap, a missing version may have published the definition first.
-      const origin = hasGap ? { since_seq: seq } : originOf({ seq, created_at }, message, publisherOf(head));
+      const origin = hasGap
+        ? { since_seq: seq }
+        : originOfRelease({ seq, created_at }, message, publisherOf(head));
       for (const { param, definition, valueDigest } of definitions)
         add(param, { ...definition, ...origin }, { seq, valueDigest });
     }

@@ -18,7 +18,7 @@ import type { MemberApp, MemberMachine } from '../contract/fleet-results.ts';
 
 type Sources = Pick<DeployView, 'system' | 'clock' | 'ownFingerprint'>;
 
-export function machineOf(parts: Sources, member: JudgedMember): { readonly machine?: MemberMachine } {
+export function machineOfMember(parts: Sources, member: JudgedMember): { readonly machine?: MemberMachine } {
   const site = siteOf(parts, member);
   if (site?.machine == null) return {};
   const { machine: facts, addresses, madeMs } = site;

@@ -29,7 +29,7 @@ const cachedVersionsMax = 6;
 type Stored = { readonly hash: string; readonly payload: Payload };
 
 /** With `places`: the last change of one of these values up to that version. */
-export async function progressOf(
+export async function progressOfVersion(
   sources: DeployView,
   seq: number,
   places?: readonly Place[],
@@ -115,9 +115,9 @@ export async function readProgress(
   node: DeployNode,
   { seq, values }: ParsedBy<typeof progressParams>,
 ): Promise<Result<ChangeProgress, Refusal>> {
-  if (values === undefined) return progressOf(node, seq);
+  if (values === undefined) return progressOfVersion(node, seq);
   const version = wantedVersion(node, seq);
   if (!version.ok) return version;
   const places = new Names(version.value).places(values);
-  return places.ok ? progressOf(node, seq, places.value) : places;
+  return places.ok ? progressOfVersion(node, seq, places.value) : places;
 }

@@ -68,7 +68,7 @@ export function regroupedNotes({ node, before, after, changes }: Review): readon
     if (text !== '') labelsByText.getOrInsert(text, []).push(label);
   }
   const notes = [...labelsByText].map(
-    ([text, labels]) => `For ${someOf(labels.sort(naturalOrder))}: ${text}.`,
+    ([text, labels]) => `For ${someOfTexts(labels.sort(naturalOrder))}: ${text}.`,
   );
   return notes.length > namedMax
     ? [...notes.slice(0, namedMax), 'Values change for further members: see `params --on MEMBER`.']
@@ -87,7 +87,7 @@ function changedValuesText(node: DeployNode, before: Payload, after: Payload, fp
     if (secret !== null && secret === open(after, is)) return [];
     return `${name} changes from ${was ? shown(was) : 'no value'} to ${is ? shown(is) : 'no value'}`;
   });
-  return someOf(texts);
+  return someOfTexts(texts);
 }
 
 /** Once for each value, because a group may have 2,000 members, and a definition is hashed. */
@@ -100,6 +100,6 @@ const shown = memoized((value: Value): string => {
     : `the value of ${level}`;
 });
 
-export function someOf(texts: readonly string[]): string {
+export function someOfTexts(texts: readonly string[]): string {
   return fewOf(texts, namedMax);
 }

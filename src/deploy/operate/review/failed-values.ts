@@ -137,7 +137,7 @@ function failureText({ name, digest, trial, reason }: FailedValue): string {
 }
 
 /** For going back: the values that failed while they were in force, and ran nowhere. */
-export function failedInForce({ node, before, after }: Review): Objections {
+export function objectToFailedInForce({ node, before, after }: Review): Objections {
   return node.system
     .failedInForce(before, after)
     .map(({ name, members }) =>
@@ -146,7 +146,7 @@ export function failedInForce({ node, before, after }: Review): Objections {
 }
 
 /** The failed releases that an undo or a rollback puts back. A trial may try any release. */
-export async function failedReleases({ node, wanted, edit, before }: Review): Promise<Objections> {
+export async function objectToFailedReleases({ node, wanted, edit, before }: Review): Promise<Objections> {
   if (wanted.kind === 'settings' && wanted.tryOn !== undefined) return [];
   const restored = (edit.set ?? []).filter(({ kind }) => kind === 'app');
   const canRollBack = rollbackFinder(node);

@@ -2,7 +2,7 @@
 import {
   type AppTrouble,
   asOneStep,
-  at,
+  atMachine,
   ctlStep,
   describeLostParts,
   isBeforeChange,
@@ -286,7 +286,7 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
   if (cause === 'identity-conflict') {
     return described('is not one machine:', {
       reason: 'two processes use its key, so only one of them may have the new version',
-      next: say`stop the copies, give each its own key with ${at(machine, programStep('seedlingd', '--new-identity'))}, and let them join again`,
+      next: say`stop the copies, give each its own key with ${atMachine(machine, programStep('seedlingd', '--new-identity'))}, and let them join again`,
     });
   }
   const ofChange = failsWithAwaitedChange(member) ? describeFailingApps(member, machine) : null;
@@ -310,7 +310,7 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
     );
   }
   if (cause === 'no-key') {
-    const next = say`see ${at({ on: 'leader' }, ctlStep('grove status'))} on the leader`;
+    const next = say`see ${atMachine({ on: 'leader' }, ctlStep('grove status'))} on the leader`;
     return described(failingHead, { reason: noKey, next });
   }
   return describeFailingApps(member, machine);

@@ -71,7 +71,7 @@ function isRuledOut(standing: ReleaseEntry['standing']): boolean {
  * first. A known failure rules out an unknown entry.
  */
 export function wayBack(place: ScopeReleases, knownFailures: readonly string[] = []) {
-  const others = entriesAt(place).filter(({ digest }) => digest !== place.inForce?.digest);
+  const others = releasesAt(place).filter(({ digest }) => digest !== place.inForce?.digest);
   const listed = others.filter(
     ({ standing, digest }) =>
       standing === 'worked' || (standing === 'unknown' && !knownFailures.includes(digest)),
@@ -86,7 +86,7 @@ export function wayBack(place: ScopeReleases, knownFailures: readonly string[] =
  * The entries. Once the release in force has failed, the release to which its members went back is listed
  * too.
  */
-export function entriesAt(place: ScopeReleases): readonly ReleaseEntry[] {
+export function releasesAt(place: ScopeReleases): readonly ReleaseEntry[] {
   const digest = fallbackAt(place)?.digest;
   return place.entries.map((entry) => (entry.digest === digest ? { ...entry, standing: 'worked' } : entry));
 }
@@ -143,7 +143,7 @@ export function withoutReports(place: ScopeReleases, seq: number): ScopeReleases
 /** The part of the log that a lower level begins with. A failure here need not have been a failure there. */
 export function inherited(place: ScopeReleases): ScopeReleases {
   const { inForce } = place;
-  const entries = entriesAt(place).filter((one) => isListedRelease(one) || one.digest === inForce?.digest);
+  const entries = releasesAt(place).filter((one) => isListedRelease(one) || one.digest === inForce?.digest);
   return { entries, inForce };
 }
 
@@ -192,7 +192,7 @@ export function withVersion(place: ScopeReleases, version: PlaceVersion): ScopeR
   const returnsTo = isReturn(tried) ? tried?.digest : undefined;
   const entries = stays
     ? place.entries.map((entry) => (entry.digest === release?.digest ? { ...entry, ...release } : entry))
-    : replacedBy({ ...place, entries: entriesAt(place) }, release, isReturn(release));
+    : replacedBy({ ...place, entries: releasesAt(place) }, release, isReturn(release));
   if (tried !== undefined && !entries.some(({ digest }) => digest === tried.digest))
     entries.push({ ...tried, standing: 'unpromoted' });
   const earlier = entries.filter(({ digest }) => digest !== release?.digest);

@@ -227,7 +227,7 @@ export function noteRefusal(_context: TrialContext, { refusal }: PublishRefused)
  * Requests a step from the publisher. A wave or a promotion sets `expectSeq`, because it is valid only for
  * the judged payload.
  */
-export function request(context: TrialContext, step: OwnStep): TrialStep {
+export function requestStep(context: TrialContext, step: OwnStep): TrialStep {
   const { ownFingerprint, seq, reason, failed, judgement } = context;
   const trial = trialOf(context);
   const publish: Publish = {
@@ -249,7 +249,7 @@ export function request(context: TrialContext, step: OwnStep): TrialStep {
 }
 
 /** Changes nothing when the step is published already. */
-export function withdraw(context: TrialContext, step: OwnStep): TrialStep {
+export function withdrawStep(context: TrialContext, step: OwnStep): TrialStep {
   return sending({ type: 'request.withdraw', requestId: requestIdOf(trialOf(context), step) });
 }
 

@@ -41,7 +41,11 @@ export function keptNames(
 }
 
 /** The params of the apps that a trial gave the member, and that ended with its abort. */
-export function endedApps({ fp }: JudgedMember, tried: Payload, current: Payload): readonly string[] {
+export function appsEndedAfterTrial(
+  { fp }: JudgedMember,
+  tried: Payload,
+  current: Payload,
+): readonly string[] {
   const arrived = arrivingApps(withoutTrial(tried), tried, fp);
   return [...arrived.keys()].filter((name) => !assignedApps(current, fp).has(name));
 }

@@ -29,7 +29,7 @@ const stayingMax = 100;
 const notices = signal<readonly Notice[]>([]);
 let last = 0;
 
-/** Returns the id with which `dismiss` takes the message back. */
+/** Returns the id with which `dismissNotice` takes the message back. */
 export function notify(text: string, tone: Notice['tone'] = 'done', notes: readonly Note[] = []): number {
   last += 1;
   const id = last;
@@ -49,7 +49,7 @@ export function notify(text: string, tone: Notice['tone'] = 'done', notes: reado
 }
 
 /** Puts the notes below the result of which `tell` notifies. */
-export function withNotes(notes: readonly Note[], tell: () => void): void {
+export function notifyWithNotes(notes: readonly Note[], tell: () => void): void {
   const before = last;
   tell();
   if (notes.length === 0) return;
@@ -59,7 +59,7 @@ export function withNotes(notes: readonly Note[], tell: () => void): void {
   );
 }
 
-export function dismiss(id: number): void {
+export function dismissNotice(id: number): void {
   notices.value = notices.value.filter((notice) => notice.id !== id);
 }
 
@@ -80,7 +80,12 @@ export function Notices() {
               </p>
             ))}
           </div>
-          <button type="button" class="plain" onClick={() => dismiss(id)} aria-label="Dismiss this message">
+          <button
+            type="button"
+            class="plain"
+            onClick={() => dismissNotice(id)}
+            aria-label="Dismiss this message"
+          >
             <Icon name="close" />
           </button>
         </div>

@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks';
 import { appsQuery, type Mapping, shownApp } from '../data/node.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
-import { isSecret } from '../params/typed-value.ts';
+import { hasSecretKind } from '../params/typed-value.ts';
 import { valuesQuery } from '../params/values.ts';
 import { Field } from '../parts/field.tsx';
 
@@ -19,7 +19,7 @@ export function MapDialog() {
   const appParam = follower?.name ?? '';
   // The node refuses to give a secret of the grove to an app param that is not secret itself.
   const params = [...new Map((valuesQuery.value.value ?? []).map((value) => [value.name, value])).values()];
-  const fitting = params.filter((param) => !isSecret(param) || follower?.secret === true);
+  const fitting = params.filter((param) => !hasSecretKind(param) || follower?.secret === true);
   const [chosenGroveParam, setGroveParam] = useState('');
   const groveParam = (fitting.find(({ name }) => name === chosenGroveParam) ?? fitting[0])?.name ?? '';
   return (

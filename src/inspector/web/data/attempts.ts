@@ -27,7 +27,7 @@ const attemptsMax = 16;
 const versionsMax = 100;
 let remembered: readonly Attempt[] = [];
 
-export function remember(attempt: Attempt): void {
+export function rememberAttempt(attempt: Attempt): void {
   remembered = [...remembered, attempt].slice(-attemptsMax);
 }
 

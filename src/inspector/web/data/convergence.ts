@@ -1,13 +1,13 @@
 /** The times at which peers reached each version, as this node saw them. */
 import { signal } from '@preact/signals';
 import { convergencePublishesMax, type Publish, type ReachedMark } from '../../contract.ts';
-import { subscribe } from './feed.ts';
+import { subscribeToChannel } from './feed.ts';
 
 /** Oldest first. */
 export const publishes = signal<readonly Publish[]>([]);
 
 export function followConvergence(ownFingerprint: string): () => void {
-  return subscribe('convergence', (frame) => {
+  return subscribeToChannel('convergence', (frame) => {
     if (frame.type === 'convergence') publishes.value = frame.publishes;
     else if (frame.type === 'reached')
       publishes.value = withMarks(publishes.value, frame.marks, ownFingerprint);

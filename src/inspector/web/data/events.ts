@@ -1,7 +1,7 @@
 /** The node's newest events, while a view shows them. */
 import { batch, signal } from '@preact/signals';
 import { type EventRecord, type FeedFrame, newestEventsMax, routineEventTypes } from '../../contract.ts';
-import { rememberEvent, subscribe } from './feed.ts';
+import { rememberEvent, subscribeToChannel } from './feed.ts';
 
 /**
  * Newest first. Routine events such as opened links have their own list, so that they cannot displace
@@ -11,8 +11,8 @@ export const events = signal<readonly EventRecord[]>([]);
 export const routineEvents = signal<readonly EventRecord[]>([]);
 export const areEventsLoaded = signal(false);
 
-export function followEvents(): () => void {
-  const stop = subscribe('events', takeFrame);
+export function followEventLog(): () => void {
+  const stop = subscribeToChannel('events', takeFrame);
   return () => {
     stop();
     areEventsLoaded.value = false;

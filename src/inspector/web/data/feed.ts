@@ -51,7 +51,7 @@ export function onFrame(listener: Listener): void {
 }
 
 /** Wants a channel, and receives every frame, until the returned function is called. */
-export function subscribe(channel: FeedChannel, listener: Listener): () => void {
+export function subscribeToChannel(channel: FeedChannel, listener: Listener): () => void {
   listeners.add(listener);
   const count = wanted.get(channel) ?? 0;
   wanted.set(channel, count + 1);
@@ -62,7 +62,7 @@ export function subscribe(channel: FeedChannel, listener: Listener): () => void 
     if (left > 0) wanted.set(channel, left);
     else {
       wanted.delete(channel);
-      say({ type: 'unsubscribe', channel });
+      sendToFeed({ type: 'unsubscribe', channel });
     }
   };
 }
@@ -89,13 +89,13 @@ function subscription(channel: FeedChannel): FeedRequest {
 }
 
 /** Lost without a connection: whoever needs it says it again after `hello`. */
-export function say(request: FeedRequest): void {
+export function sendToFeed(request: FeedRequest): void {
   // While the node closes the WebSocket, `onclose` has not run yet and `send` would log an error.
   if (isGreeted && socket?.readyState === WebSocket.OPEN) socket.send(JSON.stringify(request));
 }
 
 function sayIfShown(request: FeedRequest): void {
-  if (!document.hidden) say(request);
+  if (!document.hidden) sendToFeed(request);
 }
 
 /** Gives up a connection that brings nothing. Its close would wait for the other side. */
@@ -159,6 +159,6 @@ function begin(): void {
 
 function changeVisibility(): void {
   for (const channel of wanted.keys())
-    say(document.hidden ? { type: 'unsubscribe', channel } : subscription(channel));
+    sendToFeed(document.hidden ? { type: 'unsubscribe', channel } : subscription(channel));
   if (wanted.has('machines') && watched.length > 0) sayIfShown({ type: 'watch', actors: watched });
 }

@@ -1,7 +1,7 @@
 /** Feeds the live timeline from the `machines` channel, and the contexts of the watched actors. */
 import { signal } from '@preact/signals';
 import type { ActorContext, FeedFrame } from '../../contract.ts';
-import { onFrame, subscribe } from './feed.ts';
+import { onFrame, subscribeToChannel } from './feed.ts';
 import { Timeline } from './timeline.ts';
 
 export const liveTimeline = new Timeline('this node, live', true);
@@ -14,7 +14,7 @@ onFrame(({ type }) => {
 });
 
 export function followMachines(): () => void {
-  return subscribe('machines', takeFrame);
+  return subscribeToChannel('machines', takeFrame);
 }
 
 function takeFrame(frame: FeedFrame): void {

@@ -140,7 +140,7 @@ export function refusesValue(app: string): boolean {
 }
 
 /** Whether this app of the node is unhealthy, or retries a run that failed. */
-export function isFailing(app: string): boolean {
+export function isAppFailing(app: string): boolean {
   const known = appsQuery.value.value?.find((one) => one.app === app);
   return known?.health === 'unhealthy' || known?.state === 'retrying';
 }

@@ -17,7 +17,7 @@ import {
   type ResultOf,
 } from '../../contract.ts';
 import { applyPatch } from './apply-patch.ts';
-import { onFrame, reconnect, say } from './feed.ts';
+import { onFrame, reconnect, sendToFeed } from './feed.ts';
 import { FrameTimes } from './frame-times.ts';
 
 export interface Reading<Value> {
@@ -100,7 +100,7 @@ function createQuery<Value>(method: string, params: Params): Query<Value> {
       lastId += 1;
       id = lastId;
       asked.set(id, { method, params, answer: null, take });
-      say({ type: 'query', id, method, params });
+      sendToFeed({ type: 'query', id, method, params });
     },
     unwatched: () => {
       lingering = setTimeout(forget, lingerMs);
@@ -109,7 +109,7 @@ function createQuery<Value>(method: string, params: Params): Query<Value> {
   function forget(): void {
     if (id === null) return;
     asked.delete(id);
-    say({ type: 'forget', id });
+    sendToFeed({ type: 'forget', id });
     id = null;
     reading.value = notLoaded;
   }
@@ -132,7 +132,7 @@ export function refresh(): Promise<void> {
   if (silentSince.peek() !== null) return Promise.resolve();
   lastId += 1;
   const id = lastId;
-  say({ type: 'refresh', id });
+  sendToFeed({ type: 'refresh', id });
   return new Promise((resolve) => refreshes.set(id, resolve));
 }
 
@@ -196,13 +196,13 @@ function takeBeat(frame: Extract<FeedFrame, { type: 'round' | 'pause' }>): void 
 function measure(): void {
   lastId += 1;
   measuring = { id: lastId, askedAt: Date.now() };
-  say({ type: 'refresh', id: lastId });
+  sendToFeed({ type: 'refresh', id: lastId });
 }
 
 /** A new connection knows no query, and sends whole answers. */
 function askAgain(): void {
   measuring = null;
-  for (const [id, { method, params }] of asked) say({ type: 'query', id, method, params });
+  for (const [id, { method, params }] of asked) sendToFeed({ type: 'query', id, method, params });
   if (asked.size > 0 || refreshes.size > 0) measure();
 }
 

@@ -15,7 +15,7 @@ import type { MemberName, ResultOf } from '../../contract.ts';
 import { resumeOn } from '../grove/advice.tsx';
 import type { DialogOf } from '../grove/dialog-state.ts';
 import { leads } from '../grove/leader-only.tsx';
-import { Ago, momentText } from '../parts/time.tsx';
+import { Ago, localMomentText } from '../parts/time.tsx';
 import { ReleaseTitle } from './releases.tsx';
 
 type MemberApp = ResultOf<'/grove/members/show'>['apps'][number];
@@ -91,7 +91,7 @@ export function AppLine({ app: shown, member, offersResume, children }: AppLineP
         </th>
         <td>
           <StateChip state={state} />
-          {since != null && <span class="faint"> since {momentText(since)}</span>}
+          {since != null && <span class="faint"> since {localMomentText(since)}</span>}
         </td>
         <td>{running && <ReleaseTitle release={running} />}</td>
         <td>{(!running || values.length > 0) && <bdi class="mono">{runsWords(runs)}</bdi>}</td>
@@ -128,7 +128,9 @@ export function AppLine({ app: shown, member, offersResume, children }: AppLineP
               </p>
             )}
             {output !== undefined && !shown.is_output_in_reason && <pre class="app-output">{output}</pre>}
-            {repaired && <p class="faint">{capitalised(repairWords(repaired, momentText(repaired.at)))}.</p>}
+            {repaired && (
+              <p class="faint">{capitalised(repairWords(repaired, localMomentText(repaired.at)))}.</p>
+            )}
             {needs_tell_leader && (
               <p class="faint">
                 To see the command's output here, put <code>tell_leader: true</code> into the definition.

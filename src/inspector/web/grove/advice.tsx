@@ -10,7 +10,7 @@ import type { Json, MemberName, MethodName } from '../../contract.ts';
 import { addressOf, type View } from '../app/route.ts';
 import { can, canUndo, isHandedOver, membersQuery, standing } from '../data/node.ts';
 import { Opens } from '../parts/opens.tsx';
-import { opened, WithCommands, withFullStop } from '../parts/sentence.tsx';
+import { opened, WithCommands, withEndMark } from '../parts/sentence.tsx';
 import { type OpenDialog, revertTarget, revertTitle } from './dialog-state.ts';
 
 type Opening = { readonly text: string; readonly method: MethodName; readonly dialog: OpenDialog };
@@ -230,7 +230,7 @@ export function Advice({ text: given, actions = [], member }: AdviceProps) {
   return (
     <>
       {inline}
-      {shownUpTo < text.length && <WithCommands text={withFullStop(text.slice(shownUpTo))} />}
+      {shownUpTo < text.length && <WithCommands text={withEndMark(text.slice(shownUpTo))} />}
       {appended}
     </>
   );

@@ -15,7 +15,7 @@ export interface Columns {
 }
 
 /** When there is no room for all, the peer actors share one column, and then the other nodes do. */
-export function columnsOf(lines: readonly Lifeline[], room: number, mayShare: boolean): Columns {
+export function columnsOfLifelines(lines: readonly Lifeline[], room: number, mayShare: boolean): Columns {
   const ordered = inOrder(lines);
   let groups: readonly (readonly Lifeline[])[] = ordered.map((line) => [line]);
   for (const kind of mayShare ? (['actor', 'remote'] as const) : []) {

@@ -5,7 +5,7 @@
 import type { EventRecord, MachineRecord, StepTaken } from '../../contract.ts';
 import type { Timeline, TimelineEntry } from '../data/timeline.ts';
 import { isFailure, toneOf } from './meanings.ts';
-import { causeOf } from './row-words.ts';
+import { causeOfStep } from './row-words.ts';
 
 /**
  * Returns a function that takes every record in order, and says whether it only passes on an earlier failure.
@@ -50,10 +50,10 @@ export function echoFinder({ isLive, actors }: Timeline): (record: TimelineEntry
       const wasInTrouble =
         toneOf(lastSteps.get(record.actor)?.value ?? null, actors.get(record.actor)?.machine) === 'bad';
       lastSteps.set(record.actor, record);
-      if (causeOf(record) === 'change.failed') failedApps.add(actors.get(record.actor)?.name);
+      if (causeOfStep(record) === 'change.failed') failedApps.add(actors.get(record.actor)?.name);
       // A step that throws has no event.
       if (record.event !== '') heardError.delete(record.actor);
-      return isFailure(record.event) || (wasInTrouble && !isFailure(causeOf(record)));
+      return isFailure(record.event) || (wasInTrouble && !isFailure(causeOfStep(record)));
     } else if (record.kind === 'event') return passesOn(record);
     return false;
   };

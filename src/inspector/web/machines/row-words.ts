@@ -17,7 +17,7 @@ export function rowWords(timeline: Timeline, record: TimelineEntry['record'], la
       // The events that move an app, or that lead into trouble, are often folded away.
       const machine = timeline.actors.get(record.actor)?.machine;
       const needsCause = machine === 'app' || toneOf(record.value, machine) === 'bad';
-      return named(appOf(timeline, record.actor), needsCause ? `${label} (${causeOf(record)})` : label);
+      return named(appOf(timeline, record.actor), needsCause ? `${label} (${causeOfStep(record)})` : label);
     }
     case 'lost':
     case 'logged':
@@ -31,7 +31,7 @@ export function rowWords(timeline: Timeline, record: TimelineEntry['record'], la
  * The event on the last arrow of a step. An app raises that event itself, while it handles another such as
  * `step.proposed`.
  */
-export function causeOf({ event, transitions }: StepTaken): string {
+export function causeOfStep({ event, transitions }: StepTaken): string {
   const isNamed = (type: string) => type !== '' && !type.endsWith('*');
   return transitions.findLast((taken) => taken.to.length > 0 && isNamed(taken.event))?.event ?? event;
 }

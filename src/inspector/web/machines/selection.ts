@@ -8,7 +8,7 @@ import type { StateValue } from '../../contract.ts';
 import { addressOf, route } from '../app/route.ts';
 import { charts } from '../data/charts.ts';
 import { liveTimeline } from '../data/live.ts';
-import { isFailing, refusesValue } from '../data/node.ts';
+import { isAppFailing, refusesValue } from '../data/node.ts';
 import { notRecorded, type Timeline, type TimelineActor } from '../data/timeline.ts';
 import { appOf, baseName } from './actor-names.ts';
 import { type Tone, toneOf } from './meanings.ts';
@@ -123,7 +123,7 @@ export function followAddress(): () => void {
 export function openTimeline(opened: Timeline, first?: TimelineActor): void {
   timeline.value = opened;
   filter.value = openFilter;
-  follow();
+  followNewest();
   if (first === undefined) location.hash = addressOf('machines');
   else showActor(first);
 }
@@ -133,7 +133,7 @@ export function lookAt(n: number): void {
   cursor.value = n;
 }
 
-export function follow(): void {
+export function followNewest(): void {
   cursor.value = null;
   haltedAt.value = null;
 }
@@ -182,7 +182,7 @@ export function toneOfActor(
   if (value === notRecorded) return 'unknown';
   const tone = toneOf(value, machine, ended !== null);
   const app = name.slice('app.'.length);
-  const isTroubled = machine === 'app' && timeline.value.isLive && (refusesValue(app) || isFailing(app));
+  const isTroubled = machine === 'app' && timeline.value.isLive && (refusesValue(app) || isAppFailing(app));
   if (!isTroubled) return tone;
   if (cursor.value === null) return 'bad';
   return tone === 'good' ? 'unknown' : tone;

@@ -6,7 +6,7 @@ import { clockText } from '../parts/time.tsx';
 import type { Lifeline } from './actor-names.ts';
 import { type Subject, subjects } from './event-subjects.ts';
 import { toJsonLines, toMermaid } from './export.ts';
-import { cursor, filter, follow, timeline } from './selection.ts';
+import { cursor, filter, followNewest, timeline } from './selection.ts';
 import { openFilter, type SequenceFilter, type SequenceRows } from './sequence-model.ts';
 
 interface SequenceToolsProps {
@@ -37,7 +37,7 @@ export function SequenceTools({ model, count, at, moveTo, showNewestVersion }: S
         type="button"
         class={isPaused ? 'primary' : ''}
         onClick={() => {
-          if (isPaused) follow();
+          if (isPaused) followNewest();
           else moveTo(count - 1);
         }}
       >
@@ -53,7 +53,7 @@ export function SequenceTools({ model, count, at, moveTo, showNewestVersion }: S
         title="The newest hello, version, peers and abort"
         onClick={() => {
           filter.value = isOfMessages ? openFilter : { ...openFilter, isOfMessages: true };
-          follow();
+          followNewest();
         }}
       >
         Four messages

@@ -7,10 +7,10 @@ import { addressOf } from '../app/route.ts';
 import { members, standing } from '../data/node.ts';
 import { ScrollBox } from '../parts/scroll-box.tsx';
 import { clockText } from '../parts/time.tsx';
-import { columnsOf } from './columns.ts';
+import { columnsOfLifelines } from './columns.ts';
 import { EventRow, LineHead, rowHeight } from './event-row.tsx';
 import { withLabels } from './named-peers.ts';
-import { cursor, filter, follow, haltedAt, lookAt, useTimeline } from './selection.ts';
+import { cursor, filter, followNewest, haltedAt, lookAt, useTimeline } from './selection.ts';
 import { openFilter, type Row, SequenceRows } from './sequence-model.ts';
 import { SequenceTools, Subjects } from './sequence-tools.tsx';
 import { ViolationCause } from './violation-cause.tsx';
@@ -50,7 +50,7 @@ export function SequenceView() {
   for (const { kind, from, to } of visible.flatMap((row) => [row, ...row.copies]))
     if (kind !== 'lost') used.add(from).add(to);
   const lines = [...model.lines.values()].filter(({ key }) => used.has(key));
-  const columns = columnsOf(lines, room, timeline.isLive);
+  const columns = columnsOfLifelines(lines, room, timeline.isLive);
   useLayoutEffect(() => frame.current?.style.setProperty('--column', `${columns.width}px`), [columns.width]);
   // The lifelines of a trace can be wider than the screen.
   const pickedLabel = () => list.current?.querySelector('.picked text');
@@ -66,7 +66,7 @@ export function SequenceView() {
     const row = model.rows[index];
     if (row === undefined) return;
     top.current = index;
-    follow();
+    followNewest();
     lookAt(row.n);
   }
 

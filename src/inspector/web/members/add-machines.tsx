@@ -21,7 +21,7 @@ import { Field } from '../parts/field.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { Paragraph, sentence } from '../parts/sentence.tsx';
-import { momentText } from '../parts/time.tsx';
+import { localMomentText } from '../parts/time.tsx';
 import { GroupField } from './group-field.tsx';
 import { Arrivals, tokensQuery } from './tokens.tsx';
 
@@ -162,8 +162,8 @@ function Paste({ created }: { readonly created: Created }) {
           onFocus={(event) => event.currentTarget.select()}
         />
         <p class="hint">
-          Keep it secret: until {momentText(created.expires_at)} any machine with it can join. It is shown
-          only now.
+          Keep it secret: until {localMomentText(created.expires_at)} any machine with it can join. It is
+          shown only now.
         </p>
       </div>
       {created.notes?.map((note) => (

@@ -15,7 +15,7 @@ import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { Opens } from '../parts/opens.tsx';
 import { capitalised, opened, WithCommands } from '../parts/sentence.tsx';
-import { Ago, momentText } from '../parts/time.tsx';
+import { Ago, localMomentText } from '../parts/time.tsx';
 import { type Chosen, withChoice } from './selection.tsx';
 
 interface MemberProps {
@@ -254,7 +254,7 @@ function Machine({ machine }: { readonly machine: NonNullable<ResultOf<'/grove/m
       <br />
       {`${roomText(memory_bytes)} memory, ${roomText(disk_free_bytes)} of ${roomText(disk_bytes)} disk free`}
       <br />
-      booted {momentText(booted_at)} <span class="faint">(as of {momentText(as_of)})</span>
+      booted {localMomentText(booted_at)} <span class="faint">(as of {localMomentText(as_of)})</span>
     </>
   );
 }

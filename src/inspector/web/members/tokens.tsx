@@ -8,7 +8,7 @@ import type { OpenDialog } from '../grove/dialog-state.ts';
 import { Loaded } from '../parts/loaded.tsx';
 import { Opens } from '../parts/opens.tsx';
 import { Section } from '../parts/section.tsx';
-import { momentText } from '../parts/time.tsx';
+import { localMomentText } from '../parts/time.tsx';
 
 export const tokensQuery = query<readonly TokenRow[]>('/page/tokens', { time_zone: timeZone });
 
@@ -47,7 +47,7 @@ function TokenList({ tokens }: { readonly tokens: readonly TokenRow[] }) {
             <code>{id}</code>
             <span>
               {used} of {uses} used,{' '}
-              {state === 'valid' ? `valid until ${momentText(expires_at)}` : state.replace('-', ' ')}
+              {state === 'valid' ? `valid until ${localMomentText(expires_at)}` : state.replace('-', ' ')}
               {label_prefix !== null && `, labels ${label_prefix}…`}
               {groups.length > 0 && `, group ${groups.join(', ')}`}
               {arrivals.length > 0 && (

@@ -4,7 +4,7 @@ import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { EventRecord } from '../../contract.ts';
 import { route } from '../app/route.ts';
-import { areEventsLoaded, events, followEvents, routineEvents } from '../data/events.ts';
+import { areEventsLoaded, events, followEventLog, routineEvents } from '../data/events.ts';
 import { eventWords } from '../data/plain-words.ts';
 import { isFinding, isFound } from '../grove/find.tsx';
 import { actorName } from '../grove/history-words.ts';
@@ -19,7 +19,7 @@ const shownMax = 60;
 const withRoutine = signal(false);
 
 export function Activity() {
-  useEffect(followEvents, []);
+  useEffect(followEventLog, []);
   // The statecharts link here for the reasons that they did not record.
   const isSought = route.value.options.events === 'all' && areEventsLoaded.value;
   useEffect(() => {

@@ -3,7 +3,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { recoveryKeyFileText, signerOfSeed } from '../../../node/protocol/index.ts';
 import type { PeerStatus, ResultOf } from '../../contract.ts';
-import { dismiss, notify } from '../app/notices.tsx';
+import { dismissNotice, notify } from '../app/notices.tsx';
 import { randomHex } from '../data/changes.ts';
 import { isStandby, type Member, nameOf, status, succession } from '../data/node.ts';
 import { query } from '../data/query.ts';
@@ -16,7 +16,7 @@ import { Dialog } from '../parts/dialog.tsx';
 import { download } from '../parts/download.ts';
 import { Icon } from '../parts/icon.tsx';
 import { Tick } from '../parts/tick.tsx';
-import { momentText } from '../parts/time.tsx';
+import { localMomentText } from '../parts/time.tsx';
 import { RecoveryKeyField, recoveryParams, recoveryProblem } from './recovery-key.tsx';
 
 const linksQuery = query<readonly PeerStatus[]>('/page/links');
@@ -173,7 +173,7 @@ export function TakeOverDialog() {
       ) : (
         <p>
           {leader} is not linked with this node
-          {seen === null ? '.' : `, and ${heard} at ${momentText(seen)}.`}
+          {seen === null ? '.' : `, and ${heard} at ${localMomentText(seen)}.`}
         </p>
       )}
       {!isNext && !leads && (
@@ -308,7 +308,7 @@ function SaveKeyDialog({ seed, isNew }: { readonly seed: string; readonly isNew:
   useEffect(
     () => () => {
       if (!leftOver.current) return;
-      dismiss(noKeyNotice);
+      dismissNotice(noKeyNotice);
       noKeyNotice = notify(
         'The grove has no recovery key. Delete the file that was saved: it opens nothing.',
       );
@@ -365,7 +365,7 @@ function SaveKeyDialog({ seed, isNew }: { readonly seed: string; readonly isNew:
         return { recovery_key: signerOfSeed(seed).publicKey };
       }}
       submit="Create the recovery key"
-      done={() => dismiss(noKeyNotice)}
+      done={() => dismissNotice(noKeyNotice)}
       disabled={!isSaved || !isKept}
       said={(seq) =>
         `The grove has a recovery key, as of version ${seq}. Keep it off the machines of the grove.`

@@ -4,12 +4,14 @@
  */
 import { someOf } from '../../../node/protocol/index.ts';
 import { Tick } from '../parts/tick.tsx';
-import { isSecret, kindFor, type TypedValue } from './typed-value.ts';
+import { hasSecretKind, kindFor, type TypedValue } from './typed-value.ts';
 import { forLevel, levelKey, levelParams, type Value, valuesNamed } from './values.ts';
 
 function plainOthers(typed: TypedValue): readonly Value[] {
   const isOther = (value: Value) => value.tried !== true && levelKey(value) !== levelKey(typed.level);
-  return isSecret(typed) ? valuesNamed(typed.name).filter((value) => isOther(value) && !isSecret(value)) : [];
+  return hasSecretKind(typed)
+    ? valuesNamed(typed.name).filter((value) => isOther(value) && !hasSecretKind(value))
+    : [];
 }
 
 /** The entries of the request. Each value stays with the members that get it now. */

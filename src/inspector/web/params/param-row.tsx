@@ -14,7 +14,7 @@ import { LongText } from '../parts/long-text.tsx';
 import { MemberLink } from '../parts/member-link.tsx';
 import { Opens } from '../parts/opens.tsx';
 import { SetDialog, UnsetDialog } from './set-dialog.tsx';
-import { isSecret } from './typed-value.ts';
+import { hasSecretKind } from './typed-value.ts';
 import { forLevel, levelKey, type Value, valuesNamed } from './values.ts';
 
 interface ParamRowProps {
@@ -97,7 +97,7 @@ function LevelRow({ value, holder, isOnly, canChange }: LevelRowProps) {
   return (
     <li class={value.tried === true ? 'tried' : ''} data-level={group ?? member?.label ?? ''}>
       <span class="level-value">
-        {value.unset !== true && isSecret(value) ? (
+        {value.unset !== true && hasSecretKind(value) ? (
           <em class="faint">
             secret, for{' '}
             {for_all === true || readers === undefined ? 'every member' : counted(readers.length, 'member')}

@@ -13,13 +13,13 @@ import { MemberPicker } from './member-picker.tsx';
 import { SealOthers, sealedOthers } from './other-values.tsx';
 import { PublishForm, plainPublish } from './publish-options.tsx';
 import {
+  hasSecretKind,
   inheritedReaders,
-  isSecret,
   kindField,
   kindFor,
   moved,
+  presentReadersOf,
   type Readers,
-  readersOf,
   type TypedValue,
   typedOf,
   withKind,
@@ -49,16 +49,16 @@ export function SetDialog({ name: given = '', level = {} }: Partial<Pick<TypedVa
   const change = (changed: Partial<typeof typed>) => draft.change({ ...typed, ...changed });
   const name = meantName(typed.name);
   const present = valueOn(name, {});
-  const presentReaders = readersOf(name);
+  const presentReaders = presentReadersOf(name);
   const isForAll = typed.level.group === undefined && typed.level.member === undefined;
-  const hasReaders = isSecret(typed) && isForAll;
+  const hasReaders = hasSecretKind(typed) && isForAll;
   // A choice of readers is a choice of a secret, which another name must not turn into plain text.
   const setReaders = (next: Readers) => change({ chosen: next, isKindChosen: true });
   // Until the operator chooses, the request names no readers, and the leader keeps those that the secret has
   // by then.
-  const keepsReaders = present !== undefined && isSecret(present);
+  const keepsReaders = present !== undefined && hasSecretKind(present);
   // Otherwise the operator has to choose in a grove with groups, and for a secret that only some levels have.
-  const mustChoose = valuesNamed(name).some(isSecret) || (groupsQuery.value.value ?? []).length > 0;
+  const mustChoose = valuesNamed(name).some(hasSecretKind) || (groupsQuery.value.value ?? []).length > 0;
   const offered = keepsReaders ? presentReaders : mustChoose ? [] : inheritedReaders(typed);
   const readers = chosen === undefined ? offered : chosen;
   const namesReaders = hasReaders && (chosen !== undefined || (!keepsReaders && readers !== null));
@@ -85,7 +85,7 @@ export function SetDialog({ name: given = '', level = {} }: Partial<Pick<TypedVa
             typed={typed}
             change={(next) => {
               // “Every member” was chosen for another name, and must not open an existing secret.
-              const wouldOpen = chosen === null && valuesNamed(next.name).some(isSecret);
+              const wouldOpen = chosen === null && valuesNamed(next.name).some(hasSecretKind);
               change({ ...next, chosen: wouldOpen ? undefined : chosen });
             }}
           />

@@ -9,7 +9,7 @@ import { closeDialog } from '../grove/dialog-state.ts';
 import { Choice } from '../parts/choice.tsx';
 import { Field } from '../parts/field.tsx';
 import { SecretEditor, ValueEditor } from '../parts/value-editor.tsx';
-import { isSecret, moved, type TypedValue, withKind } from './typed-value.ts';
+import { hasSecretKind, moved, type TypedValue, withKind } from './typed-value.ts';
 import { groupsQuery, type Level, meantName, valueOn, valuesNamed, valuesQuery } from './values.ts';
 
 interface FieldProps {
@@ -50,13 +50,13 @@ function nameHint(typed: string, meant: string): string {
 export function ValueField({ label, typed, change, isRequired = true }: FieldProps) {
   const present = valueOn(typed.name, typed.level);
   const changeValue = (value: string) => change({ ...typed, value });
-  if (isSecret(typed)) {
+  if (hasSecretKind(typed)) {
     const sealed =
       'It is sealed for its readers, and goes only to apps that follow it. Nobody is shown it again.';
     const replaces =
       present === undefined
         ? ''
-        : isSecret(present)
+        : hasSecretKind(present)
           ? ' It replaces the present one.'
           : ' Every member could read the present value, and it stays in the history: use a new one.';
     return <SecretEditor label={label} value={typed.value} change={changeValue} hint={sealed + replaces} />;

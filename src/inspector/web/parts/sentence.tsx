@@ -7,10 +7,10 @@ import { InDialog, withControls, withViews } from './control-words.ts';
 
 /** A message as a whole sentence. */
 export function sentence(text: string): string {
-  return withFullStop(opened(text));
+  return withEndMark(opened(text));
 }
 
-export function withFullStop(text: string): string {
+export function withEndMark(text: string): string {
   return /[.!?…]$/.test(text) ? text : `${text}.`;
 }
 

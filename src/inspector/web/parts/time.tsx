@@ -46,7 +46,7 @@ export function Ago({ time }: { readonly time: string | null }) {
 }
 
 /** A time such as `19:35`. A time of another day has its date. */
-export function momentText(time: string, today = new Date()): string {
+export function localMomentText(time: string, today = new Date()): string {
   const at = new Date(time);
   const clock = clockText(at.getTime()).slice(0, 5);
   if (at.toDateString() === today.toDateString()) return clock;

@@ -5,7 +5,7 @@ import { fingerprintProblem, plainFingerprint } from '../../../support/text/inde
 import type { MembershipSummary, RoomUse } from '../../protocol/index.ts';
 import { capacityBytesMax, payloadBytesLeaderMax, roomUseOf } from '../../protocol/index.ts';
 import type { Refusal, Result } from '../../protocol/types.ts';
-import { change, execute, membership, numbered } from '../change.ts';
+import { change, execute, membershipFields, numbered } from '../change.ts';
 import { findMember, findRevoked } from '../find-member.ts';
 import { signedPayloadOf, wantedVersion } from '../grove-view.ts';
 import { type MethodCall, method, result } from '../method.ts';
@@ -28,7 +28,7 @@ export const groveMethods = {
     role: 'admin',
     params: () => z.strictObject({ label: labelSchema }),
     result: result<MembershipSummary>(),
-    run: (call, { label }) => execute(call, { type: 'init', label }, membership),
+    run: (call, { label }) => execute(call, { type: 'init', label }, membershipFields),
   }),
   /** Leaves the grove. */
   '/grove/leave': method({

@@ -5,7 +5,7 @@ import { type Named, nameFinder } from '../../../support/text/index.ts';
 import { membersMax, shortFingerprint, someOf, withAllTried } from '../../protocol/index.ts';
 import type { Payload, Refusal, Result } from '../../protocol/types.ts';
 import { afterRemoval } from '../after-removal.ts';
-import { change, counted, numbered } from '../change.ts';
+import { change, countedFields, numbered } from '../change.ts';
 import { findMember, revokedNames } from '../find-member.ts';
 import { findNamed } from '../find-named.ts';
 import { wantedVersion } from '../grove-view.ts';
@@ -72,7 +72,7 @@ export const revokeMethods = {
           call,
           { kind: 'revoke', fp, ...(more.length > 0 && { others: more }) },
           { ...options, expect_seq },
-          counted,
+          countedFields,
           answer.recovered === true ? [] : stranding,
         );
         if (!revoked.ok) return revoked;

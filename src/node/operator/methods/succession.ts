@@ -15,7 +15,7 @@ import {
   unknownParts,
 } from '../../protocol/index.ts';
 import type { Payload, SuccessionChange } from '../../protocol/types.ts';
-import { change, execute, membership, numbered } from '../change.ts';
+import { change, execute, membershipFields, numbered } from '../change.ts';
 import { signedPayloadOf, wantedVersion } from '../grove-view.ts';
 import { buildInvite } from '../invite-builder.ts';
 import { forgetRecoveryKey, keptRecoveryKey } from '../kept-recovery-key.ts';
@@ -57,7 +57,7 @@ export const successionMethods = {
       // A takeover always accepts the guard `holding`, because the other members may be unreachable. The
       // supervisor still listens to those that it reaches.
       const accept = [...(options.accept ?? []), 'holding'];
-      const outcome = await change(call, wanted, { ...options, accept }, membership);
+      const outcome = await change(call, wanted, { ...options, accept }, membershipFields);
       if (!outcome.ok || !before.ok) return outcome;
       const [former, { seq }] = [before.value, outcome.value];
       const summary = recovery === undefined ? {} : await describeRecovery(call, former, seq, from);

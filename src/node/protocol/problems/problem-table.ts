@@ -16,7 +16,7 @@ import type { FetchProgress } from '../reports/report-files.ts';
 import type { Member } from '../types.ts';
 import { guardTable } from './guard-table.ts';
 import {
-  at,
+  atMachine,
   ctlStep,
   joinWordings,
   type Machine,
@@ -185,7 +185,7 @@ export const problemTable = {
       if (isRestored && isRevoked)
         return say`this node was revoked after its backup, and no app changes a file until it is invited again. To go on without the grove, with the values that the apps last ran, ${run(step('grove leave'))}`;
       if (isRestored && hasGrove)
-        return say`this node had version ${seq} before the restore, and no app changes a file until a member sends it or a later one. If no member has it any more, ${at({ on: 'leader' }, run(step('retry')))} on the leader. To run the backup's values without the grove, move the data directory away and restore again`;
+        return say`this node had version ${seq} before the restore, and no app changes a file until a member sends it or a later one. If no member has it any more, ${atMachine({ on: 'leader' }, run(step('retry')))} on the leader. To run the backup's values without the grove, move the data directory away and restore again`;
       return hasGrove
         ? say`the disk lost version ${seq}, and no app changes a file until a member sends it or a later one`
         : say`the disk lost the grove: the node asks its members for version ${seq} or a later one, and no app changes a file until then. If none of their addresses is right any more, ${run(step('grove join', 'INVITE'))}`;
@@ -362,11 +362,11 @@ export const problemTable = {
     memberIs: 'failing',
     ofMember: (member) => ({
       reason: 'an app is not tried again by itself',
-      next: say`${runOn(member, 'apps list')}, which says why, and then ${at(member, ctlStep('apps retry'))}`,
+      next: say`${runOn(member, 'apps list')}, which says why, and then ${atMachine(member, ctlStep('apps retry'))}`,
     }),
     ofApp: ({ app, failure }, member) => ({
       reason: `${app} is not tried again by itself${after(':', failure)}`,
-      next: say`${runOn(member, 'apps show', app)}, and then ${at(member, ctlStep('apps retry', app))}`,
+      next: say`${runOn(member, 'apps show', app)}, and then ${atMachine(member, ctlStep('apps retry', app))}`,
     }),
   },
   'app-rolled-back': {
@@ -389,7 +389,7 @@ export const problemTable = {
     memberIs: 'failing',
     ofApp: ({ app, names, failure }, member) => ({
       reason: `undid ${names === '' ? `a change of ${app}` : names}${after(':', failure)}`,
-      next: say`${names.split(', ').includes(`app-${app}`) ? 'deploy a fix' : 'publish another value'}; ${onIt(member, ctlStep('apps show', app))} says more, and ${at(member, step('apps retry', app))} tries this one again`,
+      next: say`${names.split(', ').includes(`app-${app}`) ? 'deploy a fix' : 'publish another value'}; ${onIt(member, ctlStep('apps show', app))} says more, and ${atMachine(member, step('apps retry', app))} tries this one again`,
       form: 'deed',
     }),
   },
@@ -469,7 +469,7 @@ export const problemTable = {
       if ('members' in follower)
         return say`apps on ${follower.members} follow ${missing}. ${row}, or ${run(set)}.${other} ${emptyDefault}`;
       const { app, appParam } = follower;
-      return say`${appParam} of ${app} follows ${missing}. ${row}, ${at({ on: 'leader' }, run(set))} on the leader, or ${run(step('grove unmap', app, appParam))} here.${other} ${emptyDefault}`;
+      return say`${appParam} of ${app} follows ${missing}. ${row}, ${atMachine({ on: 'leader' }, run(set))} on the leader, or ${run(step('grove unmap', app, appParam))} here.${other} ${emptyDefault}`;
     },
     memberIs: 'failing',
     ofApp: ({ app, names }) => ({
@@ -544,11 +544,11 @@ export const problemTable = {
     memberIs: 'failing',
     ofMember: () => ({
       reason: 'an app is unhealthy',
-      next: say`see ${at({ on: 'leader' }, ctlStep('apps fleet'))} on the leader`,
+      next: say`see ${atMachine({ on: 'leader' }, ctlStep('apps fleet'))} on the leader`,
     }),
     ofApp: ({ app }) => ({
       reason: `${app} is unhealthy, because its health check keeps failing`,
-      next: say`see ${at({ on: 'leader' }, ctlStep('apps fleet', app))} on the leader`,
+      next: say`see ${atMachine({ on: 'leader' }, ctlStep('apps fleet', app))} on the leader`,
     }),
   },
   'app-no-signers': refusedApp(
@@ -623,7 +623,7 @@ export const problemTable = {
     title: 'This node was perhaps revoked',
     words: ({ leads }: { leads: boolean }) =>
       leads
-        ? say`this node acts as the leader, but a member says that another leader revoked it: what it publishes may reach nobody, so it refuses changes while no linked member follows it. Look at ${at({ on: 'member' }, step('grove status'))} on a member`
+        ? say`this node acts as the leader, but a member says that another leader revoked it: what it publishes may reach nobody, so it refuses changes while no linked member follows it. Look at ${atMachine({ on: 'member' }, step('grove status'))} on a member`
         : say`other members say that this node was revoked, but it has not seen the proof: ask the operator of the leader`,
   },
   'key-mismatch': {
@@ -636,14 +636,24 @@ export const problemTable = {
     gravity: 'warning',
     title: 'Two processes use one key',
     words: (whose: string, copy: Machine) =>
-      say`two processes use the key of ${whose}: a data directory was copied, or the key was stolen. Stop one of them, and give a copy its own key with ${at(copy, programStep('seedlingd', '--new-identity'))}`,
+      say`two processes use the key of ${whose}: a data directory was copied, or the key was stolen. Stop one of them, and give a copy its own key with ${atMachine(copy, programStep('seedlingd', '--new-identity'))}`,
   },
   'replaced-runs': {
     gravity: 'warning',
     notify: 'as-leader',
     title: 'A replaced machine still runs',
-    words: ({ label, key, refuser, at }: { label: string; key: string; refuser: string; at: string }) =>
-      say`the machine that was ${label} before it was replaced (${key}) still runs: ${refuser} refused its key at ${at}. Its apps may take data that the new machine lacks: save that data, and switch the old machine off. This warning ends a day after its last attempt`,
+    words: ({
+      label,
+      key,
+      refuser,
+      at: atMachine,
+    }: {
+      label: string;
+      key: string;
+      refuser: string;
+      at: string;
+    }) =>
+      say`the machine that was ${label} before it was replaced (${key}) still runs: ${refuser} refused its key at ${atMachine}. Its apps may take data that the new machine lacks: save that data, and switch the old machine off. This warning ends a day after its last attempt`,
   },
   'actor-failing': {
     gravity: 'warning',

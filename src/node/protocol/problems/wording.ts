@@ -144,13 +144,13 @@ export function unquoted({ actions }: Wording): Wording {
 export type Machine = Pick<Action, 'on' | 'fingerprint'> & { readonly label?: string | undefined };
 
 /** Marks the steps of a wording to be run on `machine`, and leaves the text as it is. */
-export function at({ label: _label, ...machine }: Machine, { text, actions }: Wording): Wording {
+export function atMachine({ label: _label, ...machine }: Machine, { text, actions }: Wording): Wording {
   return { text, actions: actions.map((action) => ({ ...action, ...machine })) };
 }
 
-/** Like `at`, and adds "on it" unless the reader is at that machine. */
+/** Like `atMachine`, and adds "on it" unless the reader is at that machine. */
 export function onIt(machine: Machine, wording: Wording): Wording {
-  return machine.on === 'here' ? wording : say`${at(machine, wording)} on it`;
+  return machine.on === 'here' ? wording : say`${atMachine(machine, wording)} on it`;
 }
 
 /** Advises running a command on a machine, as in "run `seedling-ctl apps show shop` on it". */

@@ -1,5 +1,5 @@
 /** The words that tell an operator how far a fetch has come, why it is stuck, and what helps. */
-import { at, ctlStep, say, type Wording } from '../problems/wording.ts';
+import { atMachine, ctlStep, say, type Wording } from '../problems/wording.ts';
 import type { FetchProgress } from './report-files.ts';
 
 export function sizeText(bytes: number): string {
@@ -43,7 +43,7 @@ export function obstacleWords({ obstacle, missing_bytes = 0 }: FetchProgress): {
     default:
       return {
         cause: 'no reachable member sends them',
-        remedy: say`see that the members on the way to the leader run; if the leader lacks the files, send them with ${at({ on: 'leader' }, ctlStep('apps upload', 'FILE'))}`,
+        remedy: say`see that the members on the way to the leader run; if the leader lacks the files, send them with ${atMachine({ on: 'leader' }, ctlStep('apps upload', 'FILE'))}`,
       };
   }
 }

@@ -1,4 +1,4 @@
 /** Reads YAML and JSON files, and names the line and the column of each mistake. */
 export { describeProblems, type FileProblem, withoutQuote } from './file-problem.ts';
 export { shownPath, YamlValues } from './values.ts';
-export { isEmpty, offset, problemsMax, textOf, YamlFile } from './yaml-file.ts';
+export { isEmpty, offset, problemsMax, textOfScalar, YamlFile } from './yaml-file.ts';

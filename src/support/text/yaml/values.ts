@@ -1,7 +1,7 @@
 /** Plain JSON of a YAML file, and where in the file each value came from. */
 import { isAlias, isMap, isScalar, isSeq, type Node } from 'yaml';
 import type { Json } from '../../../node/protocol/types.ts';
-import { offset, textOf, type YamlFile } from './yaml-file.ts';
+import { offset, textOfScalar, type YamlFile } from './yaml-file.ts';
 
 type Path = readonly PropertyKey[];
 
@@ -70,7 +70,7 @@ export class YamlValues {
       return node.items.map((item, index) => this.#read(item as Node | null, [...path, index]));
     if (isAlias(node)) return this.#readAlias(node, path);
     const value = isScalar(node) ? node.value : null;
-    if (value !== null) this.#scalars.set(keyOf(path), textOf(node) ?? '');
+    if (value !== null) this.#scalars.set(keyOf(path), textOfScalar(node) ?? '');
     return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean'
       ? value
       : null;
@@ -94,7 +94,7 @@ export class YamlValues {
 
   /** A field's line is that of its name, also when its value stands below. */
   #readPair({ key, value }: { key: unknown; value: unknown }, path: Path): [string, Json][] {
-    const name = textOf(key);
+    const name = textOfScalar(key);
     if (name === null) return this.#file.report(offset(key), shownPath(path), 'a field must have a name');
     const within = [...path, name];
     this.#positions.set(keyOf(within), offset(key));

@@ -342,7 +342,7 @@ export function isEmpty(node: unknown): boolean {
 }
 
 /** The text of a scalar, as it was written; null for anything else. */
-export function textOf(node: unknown): string | null {
+export function textOfScalar(node: unknown): string | null {
   if (!isScalar(node)) return null;
   return typeof node.value === 'string' ? node.value : (node.source ?? String(node.value));
 }

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { unfollowed } from '../../../../src/deploy/operate/fleet/followers.ts';
 import { readMemberApps } from '../../../../src/deploy/operate/fleet/read-fleet.ts';
-import { progressOf } from '../../../../src/deploy/operate/fleet/version-progress.ts';
+import { progressOfVersion } from '../../../../src/deploy/operate/fleet/version-progress.ts';
 import { sharedSettings } from '../../../../src/simulation/reference-fleet.ts';
 import { SimulatedSigners } from '../../../../src/simulation/world/simulated-signers.ts';
 import { NodeClock, TestGrove, type TestNode, until } from '../../../actors/test-grove.ts';
@@ -67,7 +67,7 @@ it.each([5, 12])('the leader has every state and %i whole reasons, also after it
   expect(await siteAsSeenBy(leader)).toMatchObject(expected);
 
   await publish([['service-10-opt29', 'better']]);
-  expect(await progressOf(sourcesOf(leader), leader.seq)).toMatchObject({
+  expect(await progressOfVersion(sourcesOf(leader), leader.seq)).toMatchObject({
     value: { state: 'confirmed', failing_otherwise: [site.fingerprint] },
   });
 

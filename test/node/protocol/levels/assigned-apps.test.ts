@@ -3,8 +3,8 @@
 import { expect, it } from 'vitest';
 import { followedBy } from '../../../../src/deploy/apps/index.ts';
 import {
+  appsEndedAfterTrial,
   changedPlaces,
-  endedApps,
   firstWave,
   judgeChange,
   judgeGrove,
@@ -127,8 +127,8 @@ it('a member without signers puts the trial of an app in doubt, and an abort end
   const tried = { ...empty, trial };
   const canaries = judgeCanaries(trial, judge(tried), 0);
   expect(canaries[1]).toMatchObject({ label: 'bare', state: 'no-evidence', isDoubt: true });
-  expect(canaries.flatMap((canary) => endedApps(canary, tried, empty))).toContain('app-shop');
-  expect(canaries.flatMap((canary) => endedApps(canary, tried, forAll))).toEqual([]);
+  expect(canaries.flatMap((canary) => appsEndedAfterTrial(canary, tried, empty))).toContain('app-shop');
+  expect(canaries.flatMap((canary) => appsEndedAfterTrial(canary, tried, forAll))).toEqual([]);
 });
 
 it('ten apps of 3 KB fit beside 1,000 members', () => {
