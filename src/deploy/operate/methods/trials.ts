@@ -3,9 +3,9 @@
 import * as z from 'zod';
 import { result } from '../../../node/operator/method.ts';
 import { seqSchema } from '../../../node/operator/schemas.ts';
-import { type DeployCaller, method } from '../../method.ts';
+import { method } from '../../method.ts';
 import { readTrial, takeStep } from '../changes/trial-steps.ts';
-import { resumeParams, stepParams, type WidenRequest, widenParams } from '../contract/params.ts';
+import { resumeParams, stepParams, widenParams } from '../contract/params.ts';
 import type { Published } from '../contract/publish-results.ts';
 import type { TrialStatus } from '../contract/trial-results.ts';
 
@@ -18,17 +18,31 @@ export const trialsMethods = {
     run: readTrial,
   }),
   /** Gives the tried values to all members. */
-  '/grove/trial/promote': method({ ...taking('promote'), params: stepParams, result: result<Published>() }),
+  '/grove/trial/promote': method({
+    role: 'publish',
+    params: stepParams,
+    result: result<Published>(),
+    run: (call, request) => takeStep(call, 'promote', request),
+  }),
   /** Takes the tried values back. */
-  '/grove/trial/abort': method({ ...taking('abort'), params: stepParams, result: result<Published>() }),
+  '/grove/trial/abort': method({
+    role: 'publish',
+    params: stepParams,
+    result: result<Published>(),
+    run: (call, request) => takeStep(call, 'abort', request),
+  }),
   /** Adds `wave` to the members of the trial, or else its next planned wave. */
-  '/grove/trial/widen': method({ ...taking('widen'), params: widenParams, result: result<Published>() }),
+  '/grove/trial/widen': method({
+    role: 'publish',
+    params: widenParams,
+    result: result<Published>(),
+    run: (call, request) => takeStep(call, 'widen', request),
+  }),
   /** Lets a paused trial go on. */
-  '/grove/trial/resume': method({ ...taking('resume'), params: resumeParams, result: result<Published>() }),
+  '/grove/trial/resume': method({
+    role: 'publish',
+    params: resumeParams,
+    result: result<Published>(),
+    run: (call, request) => takeStep(call, 'resume', request),
+  }),
 };
-
-/** The common part of the methods that take one step of a trial. */
-function taking(step: Parameters<typeof takeStep>[1]) {
-  const run = (call: DeployCaller, request: WidenRequest) => takeStep(call, step, request);
-  return { role: 'publish', run } as const;
-}
