@@ -1,7 +1,13 @@
 /** Plans as data: read from a file with every mistake named, drawn from a seed, and made smaller. */
 
 import { describe, expect, it } from 'vitest';
-import { noFaults, type Plan, parsePlan, shrink, standardPlan } from '../../src/simulation/plan/index.ts';
+import {
+  noFaults,
+  type Plan,
+  parsePlan,
+  shrinkFailure,
+  standardPlan,
+} from '../../src/simulation/plan/index.ts';
 import { scenarios } from '../../src/simulation/scenarios/index.ts';
 import { scriptOf } from '../../src/simulation/scenarios/play-scenario.ts';
 
@@ -90,7 +96,7 @@ describe('a plan that fails', () => {
 
   it('removes every node and action that the failure does not need', () => {
     const fails = (nodes: number, some: Plan) => nodes >= 4 && has(some, 'crash') && has(some, 'partition');
-    const smallest = shrink({ nodes: 12, plan }, fails);
+    const smallest = shrinkFailure({ nodes: 12, plan }, fails);
     expect(smallest.plan).toEqual([
       { at: 17, do: 'crash', node: 2 },
       { at: 30, do: 'partition', parts: [[0, 1], [2]] },
@@ -100,7 +106,7 @@ describe('a plan that fails', () => {
 
   it('returns the plan unchanged when every action is needed, within a bounded number of runs', () => {
     let runs = 0;
-    const smallest = shrink({ nodes: 3, plan }, (nodes, some) => {
+    const smallest = shrinkFailure({ nodes: 3, plan }, (nodes, some) => {
       runs += 1;
       return nodes === 3 && some.length === plan.length;
     });

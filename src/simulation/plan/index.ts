@@ -3,5 +3,5 @@ export type { Action, Instruction, Plan } from './action.ts';
 export { type Lie, memberLies } from './lies.ts';
 export { parsePlan } from './plan-schema.ts';
 export { type Played, type PlayOptions, play } from './play.ts';
-export { shrink } from './shrink.ts';
+export { shrinkFailure } from './shrink.ts';
 export { noFaults, type StandardFaults, standardPlan } from './standard-plan.ts';

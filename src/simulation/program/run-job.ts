@@ -1,7 +1,14 @@
 /** Makes one run and writes the files that were asked for. */
 
 import { writeFileSync } from 'node:fs';
-import { type Plan, type Played, type PlayOptions, play, shrink, standardPlan } from '../plan/index.ts';
+import {
+  type Plan,
+  type Played,
+  type PlayOptions,
+  play,
+  shrinkFailure,
+  standardPlan,
+} from '../plan/index.ts';
 import { mermaidOf, type Window } from '../report/mermaid.ts';
 import { spreadPlot } from '../report/plots.ts';
 import { resultOf } from '../report/result.ts';
@@ -78,7 +85,7 @@ function shrinkJob(job: Job, played: Played): Failure {
     again.world.close();
     return again.violations.some(({ check }) => check === first?.check);
   };
-  const smallest = shrink({ nodes, plan: planOf(job, nodes) }, fails);
+  const smallest = shrinkFailure({ nodes, plan: planOf(job, nodes) }, fails);
   const last = playJob(job, { keepsTrace: true }, { nodes: smallest.nodes, plan: smallest.plan });
   const at = last.violations[0]?.at ?? last.world.time.now;
   const lines = last.world.trace.records.filter((record) => record.at <= at).slice(-traceLinesMax);

@@ -89,7 +89,7 @@ export const workerMachine = base
       noteStart: on('start.recorded', steps.noteStart),
       takeRequest: on('app.request', (_context, request) => changing({ request })),
       refuseBusy: on('app.request', steps.refuseBusy),
-      refuseWaiting: take(steps.refuseWaiting),
+      refuseWaiting: take(steps.refuseWaitingRequest),
       cancelOperation: base.sendTo('operation', { type: 'operation.cancel' }),
       reviewOperation: base.sendTo('operation', ({ event }) => ({
         type: 'operation.review' as const,

@@ -1,5 +1,5 @@
 /**
- * Whether a member is done with what an operator waits for. Every wait and the trial ask `outcomeOf`, and
+ * Whether a member is done with what an operator waits for. Every wait and the trial ask `memberOutcome`, and
  * choose only the scope.
  *
  * What must always hold: a member is waiting or stuck only by its own report of the newest version. An older
@@ -67,7 +67,7 @@ interface TrialScope {
 const refused: Outcome = { is: 'stuck', is_final: true };
 
 // g[impl report.outcome]
-export function outcomeOf(member: JudgedMember, scope: Scope | TrialScope): Outcome {
+export function memberOutcome(member: JudgedMember, scope: Scope | TrialScope): Outcome {
   if (scope.wait === 'trial') return answerToTrial(member, scope);
   const { verdict, evidence } = member;
   if (scope.wait !== 'restart' && verdict.hasConfirmed) return { is: 'done' };

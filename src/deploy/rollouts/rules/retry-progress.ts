@@ -9,7 +9,7 @@ import { askedBy, type Retry } from '../../../node/protocol/index.ts';
 import { troublesOf } from './app-troubles.ts';
 import { type ChangeProgress, prospectOf } from './change-progress.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
-import { type GroveNow, outcomeOf } from './member-outcome.ts';
+import { type GroveNow, memberOutcome } from './member-outcome.ts';
 import { mayHaveApp } from './member-requests.ts';
 import { holdsUpVersion } from './member-status.ts';
 
@@ -28,7 +28,7 @@ export function judgeRetry(
   const scope = { wait: restart ? 'restart' : 'retry', app, since: seq, hash: now.hash } as const;
   const asked = now.members
     .filter((member) => isAsked(member.fp) && (member.fp === on || isConcerned(member, retry, now.hash)))
-    .map((member) => ({ ...member, outcome: outcomeOf(member, scope) }));
+    .map((member) => ({ ...member, outcome: memberOutcome(member, scope) }));
   const open = asked.filter(({ outcome }) => outcome.is !== 'done');
   const awaited = open.filter((member) => isExpected(member, retry));
   const named = (members: readonly JudgedMember[]) => members.map(({ fp }) => fp);
