@@ -267,7 +267,11 @@ describe('leaving', () => {
     const { value, rows, snapshot } = step(pair, waiting, { ...leave, force: true });
     expect([value, settled(rows), snapshot.context.publishing]).toEqual([
       'leaving',
-      [refusedWith('p', 'operation_in_progress', expect.stringContaining('stopped leading'))],
+      [
+        refusedWith('p', 'operation_in_progress', expect.stringContaining('stopped leading'), {
+          is_leader_changing: true,
+        }),
+      ],
       [],
     ]);
     expect(rows.slice(0, 2)).toEqual([{ stop: 'trial' }, { stop: 'publisher' }]);

@@ -108,7 +108,7 @@ it('a wait judges a member that gets its failing value again as its own, and not
   expect(awaited(inGroup('east'), inGroup('west'))).toEqual([]);
 });
 
-it('members with signers try a new app and the values that it follows, and nobody tries its removal', () => {
+it('members with signers try a new app and the values that it follows, and also its removal', () => {
   const chosen = (before: Payload, after: Payload, count: number) =>
     firstWave(
       {
@@ -120,7 +120,7 @@ it('members with signers try a new app and the values that it follows, and nobod
     ).members;
   expect(chosen(empty, forAll, 6)).toEqual([fp('north'), fp('south'), fp('leader')]);
   expect(chosen(empty, { ...forAll, values: [{ ...port, on: fp('south') }] }, 1)).toEqual([fp('south')]);
-  expect(chosen(forAll, empty, 1)).toEqual([]);
+  expect(chosen(forAll, empty, 1)).toEqual([fp('north')]);
 });
 
 it('a member without signers puts the trial of an app in doubt, and an abort ends only a new app', () => {
