@@ -528,12 +528,10 @@ describe('the checks of the repository', () => {
       'src/inspector/web/a.tsx': 'export const a = (\n  <p style={{ color: "red" }}>a</p>\n);\n',
       'src/inspector/web/index.html':
         '<script type="module" src="./a.ts"></script>\n<script>alert(1)</script>\n',
-      'src/inspector/web/unused.css': '',
     });
     expect(checkPage(tree)).toEqual([
       'src/inspector/web/a.tsx:2 has style=: use a class',
       'src/inspector/web/index.html:2 has <script: put it into a file',
-      'src/inspector/web/unused.css is imported by nothing',
     ]);
   });
 

@@ -68,11 +68,6 @@ export function said(rows: readonly Row[]): readonly Row[] {
   return rows.filter((row) => 'to' in row);
 }
 
-/** Every event type that the machine handles, without XState's internal ones. */
-export function eventsOf(machine: AnyStateMachine): readonly string[] {
-  return machine.events.filter((type) => !type.startsWith('xstate.')).toSorted();
-}
-
 type Fields = { readonly [field: string]: unknown };
 
 function seen(

@@ -18,14 +18,8 @@ export function checkPage(tree: Tree): readonly Finding[] {
           ({ index, 0: found }) => `${path}:${lineAt(text, index)} has ${found.trim()}: put it into a file`,
         );
       }
-      if (path.endsWith('.css') && !isImported(path, tree)) return [`${path} is imported by nothing`];
       return path.endsWith('.tsx') ? attributesIn(path, text) : [];
     });
-}
-
-function isImported(sheet: string, tree: Tree): boolean {
-  const imports = new RegExp(`import ['"].*/${RegExp.escape(posix.basename(sheet))}['"]`);
-  return [...tree].some(([path, text]) => pageFile.test(path) && imports.test(text));
 }
 
 function attributesIn(path: string, text: string): readonly Finding[] {

@@ -9,5 +9,5 @@ export { Helper } from './helper.ts';
 export { createHelperClient, helperAnswers } from './helper-client.ts';
 export { type Installation, installApp, installProblem, uninstallApp } from './install-app.ts';
 export { type InstalledApps, InstalledAppsReader, systemAppsDirectory } from './installed-apps.ts';
-export { isSetAside, SignedApps } from './signed-apps.ts';
+export { isSetAside } from './signed-apps.ts';
 export { UserChanges } from './user-changes.ts';

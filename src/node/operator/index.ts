@@ -3,7 +3,7 @@
 export { refuse } from '../protocol/index.ts';
 export { afterRemoval } from './after-removal.ts';
 export { operatorAlpn } from './alpn.ts';
-export { change, countedFields, execute, joined, pauseAfter } from './change.ts';
+export { countedFields, execute, joined, pauseAfter } from './change.ts';
 export { connectOver, type OperatorClient } from './client.ts';
 export { type ClosableOperatorClient, connectOperator, probeFingerprint } from './connect.ts';
 export {

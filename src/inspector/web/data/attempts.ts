@@ -31,7 +31,7 @@ export function rememberAttempt(attempt: Attempt): void {
   remembered = [...remembered, attempt].slice(-attemptsMax);
 }
 
-export function forget(digest: string): void {
+export function forgetAttempt(digest: string): void {
   remembered = remembered.filter((attempt) => attempt.digest !== digest);
 }
 

@@ -39,7 +39,14 @@ import {
   openLink,
   replaceLink,
 } from './tree-links.ts';
-import { askForWhole, askNextAnnouncer, endSearch, noteRefusal, prune, stopSearch } from './tree-repair.ts';
+import {
+  askForWhole,
+  askNextAnnouncer,
+  endSearch,
+  noteRefusedPayload,
+  prune,
+  stopSearch,
+} from './tree-repair.ts';
 import type { TreeEvent, TreeOutput, TreeState } from './tree-state.ts';
 import { noVersion, Turn } from './tree-turn.ts';
 
@@ -112,7 +119,7 @@ export function handleInTree(state: TreeState, event: TreeEvent): TreeStep {
       settleFork(turn, event.linkId, event.version);
       break;
     case 'payload.refused':
-      noteRefusal(turn, event.hash);
+      noteRefusedPayload(turn, event.hash);
       break;
     case 'refusal.forgotten':
       turn.change({ refused: state.refused.filter((hash) => hash !== event.hash) });

@@ -92,7 +92,7 @@ export function stopSearch(turn: Turn): void {
   turn.outputs.push({ do: 'stop-waiting', timer: 'search' });
 }
 
-export function noteRefusal(turn: Turn, hash: string): void {
+export function noteRefusedPayload(turn: Turn, hash: string): void {
   const { refused, search } = turn.state;
   turn.change({
     refused: [...refused.filter((known) => known !== hash), hash].slice(-refusedPayloadsMax),

@@ -23,13 +23,11 @@ import { idleRouting, Routing, type RoutingState, routingTimes } from './report-
 export type {
   KnownReport,
   RelayFacts,
-  RelayLink,
   RelayMembership,
   RelayOutput,
   RelayTimer,
   VerifiedReport,
 } from './relay-part.ts';
-export type { HandedBatch } from './report-routing.ts';
 
 export interface RelayState extends RelayFacts {
   /** The store is degraded, so nothing can be written to the disk. */
