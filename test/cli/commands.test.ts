@@ -129,7 +129,7 @@ describe('for a person', () => {
     expect(await text('grove', 'history', '--limit', '2')).toMatch(
       /^version 5 {2}2026-05-07T\S+ {2}by .+\n {2}- greeting\nversion 4 .+\n {2}~ greeting: kia ora → hello\n$/,
     );
-    expect(await text('status')).toContain('node         clinic-1, Grove 0.15.0, up 25 h 1 min\n');
+    expect(await text('status')).toContain('node         clinic-1, Grove 0.16.0, up 25 h 1 min\n');
     expect(await text('grove', 'status')).toContain('holds    2 members, 0 params\n');
     expect(await text('grove', 'members')).toContain(`clinic-7  ${other.slice(0, 12)}  `);
     expect(await text('grove', 'peers')).toContain('LABEL');

@@ -46,7 +46,7 @@ describe('the daily commands', () => {
     const version = packageVersion();
     expect(JSON.parse((await run('version', '--json')).stdout)).toEqual({
       version,
-      node_version: '0.15.0',
+      node_version: '0.16.0',
       seq: 3,
     });
     expect(await ctl(['--data-dir', join(node.directory, 'none'), 'version'])).toMatchObject({

@@ -47,7 +47,7 @@ async function pretendedNode(answerTo: (method: string) => object) {
 
 it.each([
   ['names no release', {}, 'a Grove before 0.11.0'],
-  ['has 0.14.0', { release: '0.14.0' }, 'Grove 0.14.0'],
+  ['has 0.15.0', { release: '0.15.0' }, 'Grove 0.15.0'],
 ])('a node that %s is refused in a sentence, and gets no change', async (_what, release, runs) => {
   const unknown = { error: { code: 'invalid_request', message: 'no such field' } };
   const { asked, run } = await pretendedNode((method) =>
@@ -63,7 +63,7 @@ it.each([
   );
 });
 
-it.each(['0.15.0', '0.100.0', '1.0.0'])('a node of %s is operated', async (release) => {
+it.each(['0.16.0', '0.100.0', '1.0.0'])('a node of %s is operated', async (release) => {
   const { run } = await pretendedNode(() => ({ result: {}, release }));
   expect(await run('ping')).toMatchObject({ exitCode: 0, stdout: 'the node answers\n' });
 });
@@ -72,14 +72,14 @@ it('a leader cannot add its advice to the standard output of `run`', async () =>
   const secret_advice = [{ message: '; drop table visits;', commands: [] }];
   const { run, asked } = await pretendedNode((method) => ({
     result: method === '/grove/groups' ? [] : { secret_advice },
-    release: '0.15.0',
+    release: '0.16.0',
   }));
   expect(await run(`run --on ${'ab'.repeat(32)} --key none -- pg_dump`)).toMatchObject({ stdout: '' });
   expect(asked).toContain('/grove/run/route');
 });
 
 it.each([null, 7, {}, [{}]])('the result %j ends a command with bad_answer, in one line', async (result) => {
-  const { run } = await pretendedNode(() => ({ result, release: '0.15.0' }));
+  const { run } = await pretendedNode(() => ({ result, release: '0.16.0' }));
   for (const line of ['status', 'members', 'history', 'apps fleet']) {
     const { exitCode, stderr } = await run(line);
     expect([line, exitCode]).toEqual([line, 3]);

@@ -265,13 +265,8 @@ it('a transfer resumes after the hub was killed and the leader restarted, and th
   expect([code, stderr, bytes.equals(dump), readFileSync(at('runs'), 'utf8')]).toEqual([0, '', true, '\n']);
 }, 240_000);
 
-it('runs on a site of the previous release, which refuses a time-out', async () => {
-  const { at, words, start } = await star('0.15.0');
-  expect(await start(words('site', 'touch ran', '--timeout', '1m'))).toMatchObject({
-    code: 255,
-    stderr: expect.stringContaining('does not know --timeout: upgrade it'),
-  });
-  expect(existsSync(at('ran'))).toBe(false);
+it('runs on a site of the previous release, also with long words', async () => {
+  const { words, start } = await star('0.16.0');
   const longWord = 'я'.repeat(8_000);
   const counted = await start([...words('site', 'printf %s "$0" | wc -c'), longWord]);
   expect(counted).toMatchObject({ code: 0, stdout: '16000\n' });

@@ -256,14 +256,14 @@ function withoutNewerGuard(params: Json, refusedField: Json | undefined): { [key
  */
 function isTooOld(release: string | null): boolean {
   const [major, minor = 0] = (release ?? '0').split('.').map(Number);
-  return major === 0 && minor < 15;
+  return major === 0 && minor < 16;
 }
 
 function tooOld(address: string, release: string | null): OperatorError {
   const runs = release === null ? 'a Grove before 0.11.0' : `Grove ${printable(release, 32)}`;
   return new OperatorError(
     'node_too_old',
-    `the node at ${address} runs ${runs}, which is too old for this seedling-ctl, and nothing was changed: upgrade the node to 0.15.0, or use the seedling-ctl of its own release`,
+    `the node at ${address} runs ${runs}, which is too old for this seedling-ctl, and nothing was changed: upgrade the node to 0.16.0, or use the seedling-ctl of its own release`,
   );
 }
 

@@ -74,7 +74,7 @@ describe('an event stream', () => {
     const stream = new Promise<Stream>((resolve) => connection.onStream(resolve));
     expect(await sendRaw(connection, new TextEncoder().encode('{"method":"/events/subscribe"}'))).toEqual({
       result: { since: '' },
-      release: '0.15.0',
+      release: '0.16.0',
     });
     const padding = 'x'.repeat(60_000);
     await expect.poll(() => node.subscribers()).toBe(1);

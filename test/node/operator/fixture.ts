@@ -120,7 +120,7 @@ export async function startNode(options: NodeOptions = {}): Promise<OperatorNode
     node: served,
     methods: table,
     keys,
-    version: '0.15.0',
+    version: '0.16.0',
     hostname: 'clinic-1',
     uptimeSeconds: () => 90_061,
     surroundings: () => ({ carriers: { quic: null, tcp: null }, leader_clock_ahead_secs: null }),

@@ -33,7 +33,7 @@ describe('/server', () => {
   it('says what the node is', async () => {
     await done('/grove/init', { label: 'clinic-1' });
     expect(await done('/server/status')).toEqual({
-      version: '0.15.0',
+      version: '0.16.0',
       hostname: 'clinic-1',
       uptime_secs: 90_061,
       spki_fingerprint: node.identity.fingerprint,

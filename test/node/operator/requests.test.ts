@@ -126,7 +126,7 @@ describe('a request', () => {
   it('of exactly 1 MiB is read, and one byte more is refused while it is still being sent', async () => {
     const connection = await raw(await node());
     const request = (size: number): Uint8Array => bytes('{"method":"/server/ping"}'.padEnd(size, ' '));
-    expect(await sendRaw(connection, request(1_048_576))).toEqual({ result: {}, release: '0.15.0' });
+    expect(await sendRaw(connection, request(1_048_576))).toEqual({ result: {}, release: '0.16.0' });
     expect(await sendRaw(connection, request(1_048_577))).toMatchObject({
       error: { code: 'invalid_request', details: { bytes_max: 1_048_576 } },
     });
