@@ -2,21 +2,18 @@
  * Tests a machine against its model: the paths through all its states, random walks, and mutants that the
  * oracle must reject.
  */
-import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { AnyStateMachine } from 'xstate';
 import { isLongRun } from '../long-run.ts';
 import { type Exploration, explore, Fault, replay, Walker } from './explore.ts';
 import { partsOf } from './marks.ts';
 import type { Model } from './model.ts';
+import { walkAtRandom } from './random-walks.ts';
 
 /** Walks by chance; more of them for a long run: `MODEL_WALKS=100000 npx vitest run test/models`. */
 const walks = Number(process.env.MODEL_WALKS ?? '') || 20;
 const seed = Number(process.env.MODEL_SEED ?? '') || 20_260_507;
-const walkStepsMax = 80;
 const walkTimeoutMs = 300_000 + walks * 500;
-/** A walk ends the machine in one of this many steps. */
-const endingEvery = 20;
 
 export function checkModel<Machine extends AnyStateMachine, Memory>(model: Model<Machine, Memory>): void {
   let explored: Exploration | null = null;
@@ -64,16 +61,7 @@ export function checkModel<Machine extends AnyStateMachine, Memory>(model: Model
 
     it(
       `agrees with the oracle on ${walks} long walks by chance`,
-      async () => {
-        await fc.assert(
-          fc.property(
-            fc.nat(model.starts.length - 1),
-            fc.array(fc.nat(10_000), { minLength: walkStepsMax / 2, maxLength: walkStepsMax }),
-            (start, turns) => walk(model, start, turns),
-          ),
-          { seed, numRuns: walks },
-        );
-      },
+      () => walkAtRandom(model, { seed, numRuns: walks }),
       walkTimeoutMs,
     );
   });
@@ -91,28 +79,3 @@ function faultOf(take: () => unknown): Error | null {
 
 /** Number of replayed paths. Replaying them takes as long as exploring. */
 const replaysMax = isLongRun ? 60 : 3;
-
-function walk<Machine extends AnyStateMachine, Memory>(
-  model: Model<Machine, Memory>,
-  start: number,
-  turns: readonly number[],
-): void {
-  const walker = new Walker(model, { reach: 'walk' });
-  const first = model.starts[start];
-  if (first === undefined) throw new Error('there is no such start');
-  const way: string[] = [];
-  let situation = walker.begin(first);
-  for (const turn of turns) {
-    const choices = walker.choices(situation).filter(({ type }) => {
-      return turn % endingEvery === 0 || !(model.endings?.test(type) ?? false);
-    });
-    const choice = choices[turn % choices.length];
-    if (choice === undefined) return;
-    way.push(choice.type);
-    try {
-      situation = walker.step(situation, choice);
-    } catch (cause) {
-      throw new Fault(`${String(cause)}\n  ${way.join('\n  ')}`, { cause });
-    }
-  }
-}
