@@ -33,20 +33,20 @@ export const breachTable = {
 /** Each exception with the words in which the page states it. A test finds them there. */
 export const exceptionTable = {
   takeover: 'A takeover sets aside the versions that the new leader lacks',
-  'a better-ranked takeover': "So does a better-ranked standby's takeover",
-  "a former leader's hand-over": 'former leader that hands over',
-  'a withdrawn grant': 'or withdraws a grant, cancels the takeover',
+  'a better-ranked takeover': 'the one that was added first wins',
+  "a former leader's hand-over": 'hands over to another member, that member wins',
+  'a withdrawn grant': 'If the former leader withdraws a grant',
   'a revoked leader takes the grove back': 'A revoked former leader can take the grove back',
   recovery: 'A recovery leaves out the versions after the one that you choose',
-  fork: "The other version's changes are undone",
+  fork: 'the changes of the version with the larger hash are undone',
   'a restored leader': "either side's changes can be undone",
-  'a lost disk': 'What only the lost disk had is gone unnoticed',
+  'a lost disk': 'nobody notices its loss',
   'a number with other content': 'a number can return with other content',
   'expect_seq on other content': 'which `expect_seq` does not notice',
-  'an undone removal': 'a takeover or a restore can undo the removal',
-  'a loss that cannot be named': 'some other losses cannot be named',
+  'an undone removal': 'the revoked machine is a member again',
+  'a loss that cannot be named': 'other losses that cannot be named',
   'the leader cannot tell': 'says that it cannot tell',
-  'a misplaced parting after a restore': 'can then mislead `undone`',
+  'a misplaced parting after a restore': 'may then compare with the wrong version',
 } as const;
 
 export type Breach = keyof typeof breachTable;
