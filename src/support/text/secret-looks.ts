@@ -38,7 +38,7 @@ const qualifiers =
 
 /** Values that are no secrets, whatever the name says. */
 const plainValues =
-  /^(?:(?:true|false|yes|no|on|off|none|null|\d{1,3})(?:$| ?[}\]])|[\^~]\d+\.\d|(?:\.{1,2}|~|\/(?:etc|run|var|opt|srv|usr|home|root))\/[\w./-]+$|(?:sk-)?(?:ssh-(?:rsa|ed25519)|ecdsa-sha2-nistp\d{3})(?:@openssh\.com)? )/i;
+  /^(?:(?:true|false|yes|no|on|off|none|null|\d{1,3})(?: ?[}\]](?:\W*|,? .*))?$|[\^~]\d+\.\d[\w.-]*(?!\S)|(?:\.{1,2}|~|\/(?:etc|run|var|opt|srv|usr|home|root))\/[\w./-]+$|(?:sk-)?(?:ssh-(?:rsa|ed25519)|ecdsa-sha2-nistp\d{3})(?:@openssh\.com)? )/i;
 
 /** The name of an algorithm, the path or address of a key's file, and public keys that say what they are. */
 const aboutKeys = [
@@ -59,19 +59,29 @@ const passingModule = /^(?:proxy|fastcgi|uwsgi|scgi|grpc|memcached)$/;
  * `define` or `getenv`, and an XML element.
  */
 const joint =
-  /(?:["']\]?)?[ \t]{0,32}(?:=>|=(?!=)|(?<=^[ \t-]{0,32}[\w.-]{1,64} {0,32}|["'] ?):|(?<=[{,] ?[\w-]{1,64}): )|", ?"value" ?:|" value=|(?<=(?:define|env|get)\( ?["']\w{1,64})["'],|(?<=<(?:entry key=.)?[\w.-]{1,64})["']?>/;
+  /(?:["']\]?)?[ \t]{0,32}(?:=>|=(?!==? )|(?<=^[ \t-]{0,32}[\w.-]{1,64} {0,32}|["'] ?):|(?<=[{,] ?[\w-]{1,64}): )|", ?"value" ?:|" value=|(?<=(?:define|env|get)\( ?["']\w{1,64})["'],|(?<=<(?:entry key=.)?[\w.-]{1,64})["']?>/;
+/**
+ * A word that fills its place is one value, whatever punctuation it has. The places are the rest of a line, a
+ * field of a record in YAML, an XML element, and a part of a connection string.
+ */
+const wholeWords = [
+  /(?<=^[ \t-]{0,32}(?:export |ENV |Environment=)?[\w.-]{1,64}[ \t]{0,32}[:=][ \t]{0,9})[^\s"']\S{3,198}?(?=[,;]?(?:[ \t]{1,32}#|[ \t]{0,32}$))/,
+  /(?<=[{,] ?[\w-]{1,64}: )[^\s"']\S{3,198}?(?=, [\w-]{1,64}: | ?\}$)/,
+  /(?<=\w>)[^\s<]{4,199}(?=<\/)/,
+  /(?<=;\w{1,64}=)[^\s;"']{4,199}(?=;)/,
+].map(({ source }) => source);
 /** A value in quotes, or a bare one up to the next pair, a comment or the end of the line. */
 const valueText =
   /\[?(?<quote>["'])(?<quoted>(?:\\.|(?!\k<quote>)[^\\\n]){4,199})|(?<bare>(?:(?![;&, ] ?(?:[\w.-]{1,64}(?:=|: )|["'#\\&]|$)|<\/)[^\r\n"']){4,199})/;
 /** The value is not consumed, because it may have pairs too, as in `Environment=DSN=Uid=shop;Pwd=…`. */
 const pairs = new RegExp(
-  String.raw`(?<![\w.-]|\/:(?!_))(?<name>[\w.-]{1,64})(?:${joint.source})[ \t]{0,9}(?![ \t])(?=${valueText.source})`,
+  String.raw`(?<![\w.-]|\/:(?!_))(?<name>[\w.-]{1,64})(?:${joint.source})[ \t]{0,9}(?![ \t])(?=(?<word>${wholeWords.join('|')})|${valueText.source})`,
   'gm',
 );
 
-/** Names of such parts that say where a list goes on, or how to find an entry. */
+/** Names of such parts that say where a list goes on, how to find an entry, or where Helm finds a secret. */
 const harmlessPair =
-  /^(?:(?:(?:next.?)?page|next|continuation|sync|publickey).?token|(?:order|group|search|filter|lookup|idempotency).?key)$/i;
+  /^(?:(?:(?:next.?)?page|next|continuation|sync|publickey).?token|(?:order|group|search|filter|lookup|idempotency).?key|(?:.*\.)?existingSecret\w*)$/i;
 
 /** A part of a query whose value is a gap in a pattern, such as `?token={sessionId}`. */
 const queryGap =
@@ -89,6 +99,15 @@ const period = /^(?:day|week|month|year|season|annual)(?:ly)?$/;
 
 /** A variable in place of such a part's value. */
 const variable = /^(?:\$[{(]|\$[A-Z_]+$|\{\{|<.*>|%[({]|%\w+%$)/;
+
+/** Complete tags, variables, calls and hashes, which may look as random as a password. */
+const references = [
+  /\{\{[\w.|-]+\}\}|\$\{\w[\w.-]+(?::.*)?\}|\$\([\w-]{2,}\)/,
+  /^(?:\$\w*\{.*\}|\$\(.*\)|\{[{%].*[}%]\}|<%.*>|<[\w-]+>|%\(\w+\)s|%[\w():.]+%|@[\w.]+@)$/,
+  /^(?:\$+(?:[A-Z\d_]+|[a-z\d_]+)\b(?:[:.-](?=\$))?)+(?:\/[\w./-]*)?$/,
+  /^(?:\$?[a-z_.:]{3,}|[A-Z_.]{3,})(?:\(.*\)|\[.*\])$/,
+  /^\$+(?:\d[a-z]?|y|apr1|argon2\w+|pbkdf2[\w-]*)\$[\w$./+=,]{20}/,
+];
 
 /** A path in that place. A random password may begin with a slash too, but it mixes capitals and digits. */
 const path = /^(?!.*[A-Z].*\d|.*\d.*[A-Z])\/[a-z][a-z._-]*(?:\/[\w.-]+)*$/;
@@ -142,8 +161,8 @@ export function secretFormIn(text: string): string | null {
  */
 export function namedSecretsIn(text: string) {
   return [...text.matchAll(pairs)].flatMap(({ groups }) => {
-    const { name = '', quoted, bare = '' } = groups ?? {};
-    const value = quoted ?? bare;
+    const { name = '', word, quoted, bare = '' } = groups ?? {};
+    const value = word ?? quoted ?? bare;
     const isHarmless = harmlessPair.test(name) || placeholder.test(value) || isFromElsewhere(name, value);
     return isHarmless || !isNamedSecret(name, value) ? [] : { name, value, isQuoted: quoted !== undefined };
   });
@@ -186,10 +205,20 @@ export function isPrivateKey(name: string, value: string): boolean {
   return secretIn(name, value) === 'a private key';
 }
 
+/**
+ * A random text changes often between small letters, capitals, digits and punctuation. It may begin like a
+ * variable or a call by chance, so this test comes before those for such forms.
+ */
+export function looksGenerated(value: string): boolean {
+  const runs = value.match(/[A-Z]?[a-z]+|[A-Z]+|\d+|[^\w./:-]/g) ?? [];
+  const isRandom = runs.length > 3 && runs.join('').length < 2.5 * runs.length;
+  return isRandom && /^[!-~]{8,}$/.test(value) && !references.some((form) => form.test(value));
+}
+
 /** One word after a slash is a directory in `PWD=/app`, but a password in `DB_PASSWORD=/sesame`. */
 function isFromElsewhere(name: string, value: string): boolean {
   const isWord = value.lastIndexOf('/') === 0 && /(?:pass(?:word|wd|phrase)?|secret)$/i.test(name);
-  return variable.test(value) || (path.test(value) && !isWord);
+  return (variable.test(value) && !looksGenerated(value)) || (path.test(value) && !isWord);
 }
 
 function isNamedSecret(name: string, value: string): boolean {
@@ -202,7 +231,8 @@ function isNamedSecret(name: string, value: string): boolean {
     .split('-');
   const last = words.at(-1)?.split(/\d+/).at(-1) ?? '';
   if (aboutSecret.test(last) || plainValues.test(value.trim())) return false;
-  const isPrice = price.test(value) && (/[.,€£]/.test(value) || period.test(words.at(-2) ?? ''));
+  const amount = price.exec(value)?.[0];
+  const isPrice = amount !== undefined && (/[.,€£]/.test(amount) || period.test(words.at(-2) ?? ''));
   if ((last === 'pass' || last === 'token') && isPrice) return false;
   if (aboutKeys.some((form) => form.test(value.trim())) || captchaKey.test(words.join('-'))) return false;
   if (last === 'pass' && passingModule.test(words.at(-2) ?? '') && upstream.test(value)) return false;
