@@ -48,6 +48,26 @@ describe('a secret outside the grant', () => {
     expect([world.problems(), granted.runs]).toEqual([[], { 'db-login': other }]);
   });
 
+  it('keeps the site from being green while a dismissed program goes on connecting', async () => {
+    const world = await followedNode(['db-password']);
+    await world.publish('db-password', password, secret);
+    const greeting = { follow: ['mode', 'db-password'] };
+    await world.start(greeting);
+    await world.restart([]);
+    // A replica that needs no secret must not hide the other one.
+    await world.start();
+    for (let tries = 0; tries < 15; tries += 1) {
+      expect(await world.start(greeting)).toMatchObject({ errors: [notGranted], offered: [] });
+      await pass(5_000, 1_000);
+    }
+    expect(world.problems()).toEqual([notGranted]);
+    const fleet = async () => JSON.stringify(await world.node.json('apps', 'fleet'));
+    expect(await fleet()).toContain('shop-dismissed');
+    await pass(70_000, 1_000);
+    expect(await fleet()).not.toContain('shop-dismissed');
+    expect(world.problems()).toEqual([]);
+  });
+
   it('ends a reader that names it', async () => {
     const world = await followedNode();
     await world.publish('db-login', 'plain');
