@@ -42,6 +42,27 @@ describe('a reader', () => {
     expect(await read(world, 'mode')).toEqual({ mode: 'two' });
   });
 
+  it('gets no refused value that is published again later, until the program has accepted it', async () => {
+    const world = await followedNode();
+    const follow = ['mode', 'flag-*'];
+    const replica = await world.start({ follow }, refusing('bad'));
+    for (const name of ['mode', 'flag-a']) await world.publish(name, 'bad');
+    await world.node.request('/grove/params/unset', { name: 'flag-a' });
+    await world.publish('mode', 'two');
+    await world.publish('flag-b', 'on');
+    replica.stop();
+    await pass(11_000);
+    for (const name of ['mode', 'flag-a']) await world.publish(name, 'bad');
+    expect(await read(world, follow.join())).toEqual({ mode: 'two', 'flag-b': 'on' });
+
+    const mended = await world.start({ follow });
+    await world.publish('mode', 'three');
+    mended.stop();
+    await pass(11_000);
+    await world.publish('mode', 'bad');
+    expect(await read(world, 'mode')).toEqual({ mode: 'bad' });
+  });
+
   it('keeps a flag whose removal the program has refused', async () => {
     const world = await followedNode();
     await world.publish('flag-a', 'on');
