@@ -40,12 +40,18 @@ it('tells of a takeover: the last link, a lost version, and the former leader un
   );
 
   await goTo(page, 'overview');
-  await page.getByRole('button', { name: 'Revert one value…' }).click();
+  const revertOne = await page.getByRole('button', { name: 'Revert one value…' }).elementHandle();
+  await revertOne?.click();
   await dialog.locator('.preview').getByText('two').waitFor();
   await dialog.getByRole('button', { name: 'Revert', exact: true }).click();
   await dialog.waitFor({ state: 'detached' });
   expect(await standby.ask('get', 'motd')).toMatchObject({ value: 'two' });
   expect(await standby.ask('get', 'banner')).toMatchObject({ value: 'new' });
+  // A click may come just after the loss has ended.
+  await revertOne?.waitForElementState('hidden');
+  await revertOne?.evaluate((gone: HTMLElement) => gone.click());
+  expect(await dialog.getByRole('heading').first().textContent()).toMatch(/version [0-9a-f]{12,}$/);
+  await page.keyboard.press('Escape');
 
   await goTo(page, 'node');
   await leaders.getByRole('button', { name: 'Use the recovery key…' }).click();

@@ -3,7 +3,7 @@
  * ended lose nothing. Kept in this page's memory only.
  */
 import { type Signal, signal } from '@preact/signals';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { closeDialog, decidedOn, shownVersion } from '../grove/dialog-state.ts';
 
 const drafts = new Map<string, { readonly typed: unknown; readonly decidedOn: Signal<number> }>();
@@ -39,18 +39,22 @@ export function useDraft<Typed>(key: string, initial: Typed, kept = (typed: Type
   const [isFromBefore, setFromBefore] = useState(drafts.has(key));
   const [typed, setTyped] = useState<Typed>((drafts.get(key)?.typed as Typed | undefined) ?? initial);
   const [version] = useState(() => drafts.get(key)?.decidedOn ?? signal(decidedOn.peek()));
+  const own = useRef(drafts.get(key));
+  // A slow answer may come when a later dialog has written a newer draft.
+  const forget = () => drafts.get(key) === own.current && drafts.delete(key);
   return {
     typed,
     decidedOn: version,
     change: (next) => {
       drafts.delete(key);
-      drafts.set(key, { typed: kept(next), decidedOn: version });
+      own.current = { typed: kept(next), decidedOn: version };
+      drafts.set(key, own.current);
       for (const oldest of drafts.keys()) if (drafts.size > draftsMax) drafts.delete(oldest);
       setTyped(next);
     },
-    forget: () => drafts.delete(key),
+    forget,
     close: (isWaiting) => {
-      if (!isWaiting) drafts.delete(key);
+      if (!isWaiting) forget();
       closeDialog();
     },
     isFromBefore,
