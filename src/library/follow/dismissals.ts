@@ -1,7 +1,7 @@
 /**
  * The programs that a socket keeps dismissing, because they name a secret outside its grant. They run old
- * values or none, so the report lists them as failing. Each has an entry apart from its program's, whose other
- * replicas may need no such secret.
+ * values or none, so the report lists them as failing. Each has an entry apart from its program's, whose
+ * other replicas may need no such secret.
  */
 import type { ConfigStatus } from '../../../actors/index.ts';
 import type { ConfigParts } from '../kept-config.ts';
