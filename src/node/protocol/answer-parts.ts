@@ -1,7 +1,7 @@
 /**
- * The parts of answers that the actors build. The contract of the operator interface takes them from here,
- * because actors do not import that interface. A renamed field therefore fails to compile where it is
- * written, as well as where it is read.
+ * Types for the parts of operator responses that the actors build. They are defined here because actors must
+ * not import the operator interface. The actors and that interface then share one type, so renaming a field
+ * causes a compile error on both sides.
  */
 
 /** A member or a removed key. The label is null when no stored version lists the key. */

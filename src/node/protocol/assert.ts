@@ -1,6 +1,6 @@
 /**
- * Throws for programming errors, also in production. Invalid input of peers is answered with a verdict
- * instead.
+ * Throws on a programming error, even in production. Do not use it to check input from peers: return a
+ * refusal for that instead.
  */
 export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new Error(`internal mistake: ${message}`);

@@ -1,6 +1,9 @@
 /** The exponential back-off that all retries use. */
 
-/** This many doublings exceed any longest delay, and are too few for a number to lose precision. */
+/**
+ * Caps the exponent of the back-off. 30 doublings exceed every maximum delay in use, and still give an exact
+ * number.
+ */
 const doublingsMax = 30;
 
 /** Doubles `firstMs` the given number of times, up to `largestMs`. */

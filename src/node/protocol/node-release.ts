@@ -1,6 +1,6 @@
 /**
- * Refuses to run on a Node older than 26.1, where npm still installs Grove. Grove would crash there in
- * libsodium, or misjudge the free space and drop its history to make room.
+ * Refuses to run on a Node.js older than 26.1, because npm installs Grove there anyway. On such a release
+ * Grove would crash in libsodium, or misjudge the free disk space and delete its history to make room.
  */
 export function refuseOlderNode(version: string): void {
   const [major = 0, minor = 0] = version.split('.').map(Number);

@@ -79,7 +79,10 @@ export function draftSuccession(
 }
 
 // g[impl terms.withdraw]
-/** Standbys that are no members any more lose their grants with the same payload. */
+/**
+ * Removes the given members from the standbys, and withdraws their grants. It is used when members are
+ * removed, so that the same payload also ends their right to take over.
+ */
 export function withoutStandbys(
   current: Payload,
   fingerprints: readonly string[],
@@ -140,8 +143,8 @@ function handOver(
 
 // g[impl terms.one-hand-over]
 /**
- * Refuses a hand-over while another is pending. Both members would have rank 0 and would lead separately, and
- * the one with the smaller fingerprint would win whenever the two met.
+ * Refuses a hand-over while another one is pending. Both chosen members would have the top rank, 0, and each
+ * would become leader. When they met, the one with the smaller fingerprint would win.
  */
 function refuseSecondHandOver(current: Payload, { leader_fp, recovery }: Standby): Refused {
   const label = shownMember(current, leader_fp);
@@ -173,8 +176,9 @@ function nameRecoveryKey(current: Payload, key: string, signer: TermsSigner): Su
 }
 
 /**
- * Adds the recovery key, and raises the issue. That invalidates earlier takeovers by standbys that do not
- * know the key, because members that know it refuse their payloads.
+ * Adds the recovery key, and withdraws and renews all grants. Otherwise a standby that does not know the key
+ * could have taken over with an old grant, and its payloads would win although members that know the key
+ * refuse them.
  */
 function withRecoveryKey(current: Payload, key: string, signer: TermsSigner): Succession {
   return { ...reissued(current, current.standby ?? [], signer), recovery_key: key };
@@ -229,7 +233,10 @@ function begin(
 }
 
 // g[impl terms.former-leader]
-/** A former leader ends all later terms by withdrawing the grant on which they are based. */
+/**
+ * Makes a former leader the leader again. It withdraws the grant that it gave its successor, which
+ * invalidates the successor's term and all later ones.
+ */
 function leadAgain(current: Payload, index: number, after: VersionId, signer: TermsSigner): SuccessionResult {
   const [first, ...others] = current.terms ?? [];
   const successor = others[index];
@@ -241,7 +248,8 @@ function takeBackHandOver(current: Payload, signer: TermsSigner, now: number): S
   const [first] = current.standby ?? [];
   if (current.now !== true || first === undefined) return { ok: true, value: null };
   const until = (parseTimestamp(current.created_at) ?? 0) + handOverMs;
-  // A date in the future means that the clock went back, which must not prolong the wait.
+  // If the hand-over is dated in the future, the clock has been set back. Skip the wait in that case, so that
+  // it cannot last longer than `handOverMs`.
   if (now < until && now >= until - handOverMs) {
     return refuse(
       'operation_in_progress',
@@ -251,7 +259,10 @@ function takeBackHandOver(current: Payload, signer: TermsSigner, now: number): S
   return kept(current, withoutStandbys(current, [first.leader_fp], signer));
 }
 
-/** Begins a term of this node. The other standbys keep their ranks with grants signed by this node. */
+/**
+ * Makes this node the leader, with `terms` as the new chain. The other standbys keep their ranks, and get new
+ * grants signed by this node.
+ */
 function begun(
   current: Payload,
   terms: Terms,
@@ -271,7 +282,10 @@ function begun(
   return { ok: true, value: { leader_fp: signer.fingerprint, succession } };
 }
 
-/** A new issue number withdraws all grants, and the remaining standbys get new ones. */
+/**
+ * Withdraws all grants by raising their generation (`issue`), and signs new grants for the standbys that
+ * stay.
+ */
 function reissued(current: Payload, staying: readonly Standby[], signer: TermsSigner): Succession {
   const { recovery_key } = current;
   const issue = (current.issue ?? 1) + 1;
@@ -310,8 +324,9 @@ function recover(current: Payload, { number, grant }: Recovery, after: VersionId
 }
 
 /**
- * Identifies the payload that a new term or issue builds on. Members use it to notice payloads that another
- * leader published in parallel.
+ * Returns the number and hash of the payload on which a leader builds when it takes over or withdraws grants.
+ * Members compare it with the payload that they hold, to notice versions that another leader published in the
+ * meantime.
  */
 const baseOf = memoized((current: Payload): VersionId => {
   const json = toJson(current);

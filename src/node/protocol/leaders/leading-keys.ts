@@ -1,7 +1,7 @@
 /**
- * Finds the keys that can take a grove without a grant of its leader. The order of payloads favours the
- * senior key, so a former leader, and a standby whose grant from an earlier leader ranks better, can lead
- * until a recovery.
+ * Finds the keys that could take over the grove without a grant from its present leader. When payloads are
+ * ordered, an earlier leader's decisions take precedence. So a former leader can take the grove back, and so
+ * can a standby to which an earlier leader gave a better-ranked grant. Only a recovery ends these rights.
  */
 import { assert } from '../assert.ts';
 import { fingerprintOfKey } from '../crypto/keys.ts';
@@ -38,8 +38,8 @@ export function grantedTermChains(succession: Succession): readonly GrantedTermC
 
 // g[impl removal.keys-that-lead]
 /**
- * Returns each key that could take the grove, by fingerprint, with the reason why it could. `earlier` has the
- * grants of the terms before this payload's.
+ * Returns the fingerprint of each key that could take over without the present leader's consent, with the
+ * reason why it could. `earlier` lists the grants that earlier leaders gave their standbys.
  */
 export function leadingRights(
   payload: Payload,
@@ -48,7 +48,8 @@ export function leadingRights(
   const termChain = termChainOf(payload);
   const rights = new Map<string, LeadingRight>();
   for (const grant of earlier) {
-    // A grant on a chain that is already full gives an invalid term chain, and so cannot win.
+    // If the chain already had the maximum number of leaders, using the grant would make it too long to
+    // parse, so that grant cannot win.
     const wins =
       parseTermChain(grant.termChain) !== null && compareTermChains(grant.termChain, termChain) > 0;
     if (wins) rights.set(grant.fingerprint, 'earlier-grant');

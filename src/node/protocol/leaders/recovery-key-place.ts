@@ -1,14 +1,15 @@
 /**
- * Whether the grove's recovery key still lies on the node that made it.
+ * Tracks whether the grove's recovery key is still only on the node that made it.
  *
  * The problem: `standby add` makes the key on the leader, and the key can never be replaced. If that machine
- * is lost first, its successor must know that nobody has the key. The payload does not record where the key
- * is.
+ * is lost before the operator has taken the key off it, the next leader must know that nobody has the key.
+ * The payload does not record where the key is.
  *
- * The idea: every node keeps a note. A payload that brings the key together with a new grant shows that the
- * leader made it. A node that joined later, or missed versions, learns the truth from the leader's report,
- * and the leader learns from the keeper's report that the key has left. A key that has left once is out for
- * good, so no late report can raise the problem again.
+ * The solution: every node keeps its own note. If the key first appears in the same payload as a new grant,
+ * the leader must have made it. A node that joined later or missed versions learns where the key is from the
+ * leader's report. The leader in turn learns that the key was taken off a node from that node's report. Once
+ * the note says that the key is out, it never changes back, so a delayed report cannot raise the problem
+ * again.
  */
 
 import { isFingerprint } from '../encoding/ids.ts';
@@ -24,8 +25,8 @@ export type RecoveryKeyPlace = 'out' | 'unknown' | { readonly keeper: string };
 
 // g[impl terms.key-place]
 /**
- * `next` is this node's first payload with the recovery key; `current` is the node's previous payload, if
- * any.
+ * Works out where the recovery key is when this node first sees it. `next` is the node's first payload with
+ * the key, and `current` is its previous payload, if any.
  */
 export function placeOfNewKey(current: Payload | null, next: Payload): RecoveryKeyPlace {
   if (current === null) return 'unknown';
@@ -34,7 +35,7 @@ export function placeOfNewKey(current: Payload | null, next: Payload): RecoveryK
   return isGranted ? { keeper: current.leader_fp } : 'out';
 }
 
-/** Whether somebody has signed with the key, and so has it. */
+/** Whether the payload has a signature by the recovery key, which proves that somebody has that key. */
 export function hasUsedRecoveryKey({ terms, standby = [] }: Payload): boolean {
   return terms?.[0].recovery !== undefined || standby.some(({ recovery }) => recovery !== undefined);
 }

@@ -1,7 +1,7 @@
 /**
- * Notices that a removed key has taken the grove. Members have to follow such a key, because no order of
- * payloads tells a thief from a rightful leader that a thief had removed. So they follow, and raise an alarm
- * that only the operator's recovery key ends.
+ * Detects that the key of a removed member has become the leader. Members have to accept such a leader,
+ * because they cannot tell whether it is a thief, or the rightful leader whom a thief had removed. So they
+ * accept it and raise an alarm, which only the operator's recovery key ends.
  */
 import { fingerprintOfKey } from '../crypto/keys.ts';
 import type { Payload } from '../types.ts';
@@ -13,7 +13,10 @@ export interface RecoveryKeyOrigin {
    * payload that first named the key.
    */
   readonly leaders: readonly string[];
-  /** The possible maker that led the chain's first term, and so replaced no other leader. */
+  /**
+   * The fingerprint of the chain's first leader, if it is among `leaders`, and otherwise null. Unlike the
+   * others, it did not take the grove from another leader.
+   */
   readonly first: string | null;
 }
 
@@ -22,21 +25,21 @@ export interface RemovedLeader {
   readonly label: string | null;
   readonly removedAtSeq: number;
   /**
-   * The grove had no recovery key when this key took it, or this key may have made it. A recovery then proves
-   * nothing.
+   * True if the removed leader may have made the recovery key, or if the grove had no recovery key when it
+   * took over. A later recovery may then be its own work, and so does not end the alarm.
    */
   readonly mayHaveRecoveryKey: boolean;
   /**
-   * The removed key took the grove by a recovery. The operator may have done that on a member that a thief
-   * had removed, but no node can tell.
+   * True if the removed member became leader by using the recovery key. That may be legitimate, since the
+   * operator may have recovered the grove on a member that a thief had removed, but no node can tell.
    */
   readonly hasRecovered: boolean;
 }
 
 // g[impl removal.recovery-key-origin]
 /**
- * `next` is this node's first payload with the recovery key; `current` is the node's previous payload, if
- * any.
+ * Works out which leaders may have made the recovery key. `next` is this node's first payload with the key,
+ * and `current` is its previous payload, if any.
  */
 export function recoveryKeyOrigin(current: Payload | null, next: Payload): RecoveryKeyOrigin {
   const chain = chainOf(next);
@@ -44,7 +47,10 @@ export function recoveryKeyOrigin(current: Payload | null, next: Payload): Recov
   return { leaders: chain.slice(from), first: from === 0 ? (chain[0] ?? null) : null };
 }
 
-/** What a node remembers beside its payload in force. */
+/**
+ * The stored facts, beyond the current payload, that a node needs to detect a removed member that has become
+ * leader.
+ */
 interface RemovalMemory {
   readonly alarm: RemovedLeader | null;
   /** The number of the payload that removed this key; undefined for a key that is not removed. */
@@ -70,8 +76,9 @@ export function removedLeaderAfter(
     const removedAtSeq = memory.removedAtSeq(fingerprint);
     if (removedAtSeq === undefined) continue;
     const origin = memory.keyOrigin();
-    // A recovery key that the first leader made belongs to the operator. A recovery on that same node is
-    // expected only if a standby had taken the grove from it.
+    // If the grove's first leader made the recovery key, the operator is assumed to have the key. The
+    // exception is a recovery on that same node, which is suspicious unless a standby had taken the grove
+    // from it.
     const isOperators = origin?.first === fingerprint && (!isRecovery || wasTakenFrom(fingerprint, current));
     const mayHaveRecoveryKey = origin === null || (origin.leaders.includes(fingerprint) && !isOperators);
     const label = next.members.find(({ fp }) => fp === fingerprint)?.label ?? null;
@@ -96,15 +103,17 @@ function hasEnded(
 }
 
 /**
- * Returns the leaders in the chain of `next` that did not get the grove from the leader of `current`. Those
- * that did are no cause for alarm, because that leader may have invited a removed key again.
+ * Returns the leaders in the chain of `next` that came to power without a grant from the leader of `current`.
+ * Leaders that descend from such a grant raise no alarm, because the leader of `current` may have invited a
+ * removed key again.
  */
 function usurpers(current: Payload, next: Payload): readonly string[] {
   const shared = sharedTerms(current, next);
   const ended = current.terms?.[shared];
   if (shared === 0) return chainOf(next);
   if (ended === undefined || !('issue' in ended)) return [];
-  // The last common leader has led again if it has withdrawn the grant of its successor.
+  // If the last leader that both chains share has since withdrawn its successor's grant, it has taken the
+  // grove back, and so is included too.
   const begun = next.terms?.[shared];
   const issue = begun !== undefined && 'issue' in begun ? begun.issue : (next.issue ?? 1);
   return chainOf(next).slice(issue > ended.issue ? shared - 1 : shared);

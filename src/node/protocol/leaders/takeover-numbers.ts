@@ -1,7 +1,7 @@
 /**
- * A takeover leaves version numbers out. The former leader may have used the next ones for versions that the
- * new leader lacks, and a client that has read such a version must not find its number again: `expect_seq`
- * would pass on other content.
+ * A takeover skips a range of version numbers, because the former leader may have published versions that the
+ * new leader never received. If the new leader reused one of those numbers, a client's `expect_seq` check
+ * would pass although the content is different.
  */
 import type { Change, Payload } from '../types.ts';
 
@@ -26,7 +26,7 @@ export function numbersLeftOut(current: Payload, change: Change, own: string | u
 }
 
 /**
- * Whether two numbers of one line of versions are far enough apart for a takeover to have left out numbers
+ * Whether two version numbers are far enough apart that a takeover, which skips numbers, may have happened
  * between them.
  */
 export function hasRoomForGap(before: number, after: number): boolean {

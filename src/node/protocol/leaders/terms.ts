@@ -119,8 +119,8 @@ export function successionOf({ issue, after, standby, terms, recovery_key, now }
 }
 
 /**
- * Returns the term chain, which counts before the version number when payloads are ordered. The fields must
- * have been validated, and the last of the terms must be the leader's.
+ * Returns the payload's history of leaders as text, which takes precedence over the version number when
+ * payloads are ordered. The fields must have been validated, and the last of the terms must be the leader's.
  */
 export function termChainOf({ issue = 1, terms }: Succession): string | undefined {
   if (terms === undefined)
@@ -143,7 +143,7 @@ function last(issue: number): TermChainStep {
   return { issue, successor: null };
 }
 
-/** The place of a payload in the order of all payloads of its grove. */
+/** Builds the `VersionId` by which a payload is ordered among the other payloads of its grove. */
 export function versionOf(succession: Succession, seq: number, hash: string): VersionId {
   return versionFrom(termChainOf(succession), seq, hash);
 }
@@ -163,7 +163,10 @@ export function pinsOf(leaderFingerprint: string, { terms, recovery_key }: Succe
   return { founder: first?.recovery === undefined ? founder : null, recoveryKey: recovery_key ?? null };
 }
 
-/** The last common payload of two chains of terms; null when they do not branch or when it is unknown. */
+/**
+ * Returns the payload from which the leaders of `next` branched off, by a takeover or by withdrawing grants.
+ * Returns null if `next` does not branch from `current`, or if the branch point is unknown.
+ */
 export function branchedFrom(current: Succession, next: Succession): VersionId | null {
   const ours = current.terms ?? [];
   for (const [index, term] of (next.terms ?? []).entries()) {
@@ -173,8 +176,9 @@ export function branchedFrom(current: Succession, next: Succession): VersionId |
     return term.after ?? null;
   }
   if (isAcrossRecovery(current, next)) return null;
-  // If `current` has a further term, that term names the issue under which it was granted. `next` branches
-  // off only if its own issue is higher.
+  // `next` has no new leader, so it branches off only if its leader has withdrawn grants, which raises
+  // `issue`. If `current` has a successor to that leader, compare with the issue of the successor's grant,
+  // and otherwise with the issue of `current`.
   const { issue = 1 } = (ours[next.terms?.length ?? 1] as NextTerm | undefined) ?? current;
   return (next.issue ?? 1) > issue ? (next.after ?? null) : null;
 }

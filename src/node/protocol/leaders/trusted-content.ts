@@ -9,8 +9,8 @@ import type { Payload, SecretEntry, Value } from '../types.ts';
 
 // g[impl recovery.unknown-parts]
 /**
- * Drops the unknown kinds and fields that remain in a parsed payload, because a new leader could not publish
- * with them.
+ * Drops the kinds and fields that this release does not know from a parsed payload, because a leader refuses
+ * to publish on top of a payload that has any.
  */
 export function withoutUnknownParts(payload: Payload): Payload {
   const params = payload.params.filter(({ kind }) => isParamKind(kind));

@@ -1,4 +1,7 @@
-/** What happens to groups, own values and the trial when members join groups, are replaced or are removed. */
+/**
+ * Updates the groups, the values of individual members and the trial when members join groups, are replaced
+ * or are removed.
+ */
 import { isFingerprint } from '../encoding/ids.ts';
 import type { Group, GroupEdit, Member, Place, Trial, Value } from '../types.ts';
 import { byPlace, type DraftLevels, inPlaceOrder, isSealed, mapTrials, usesLevels } from './places.ts';
@@ -33,8 +36,9 @@ export function joining(fingerprint: string, groups: readonly string[] = []): re
 
 // g[impl levels.replacement]
 /**
- * Gives the groups and own values of replaced members to their successor. Where the successor has a value of
- * its own, that value wins. The successor does not join any trial.
+ * When a machine replaces other members, gives it their group memberships and the values that were set for
+ * them individually. A value that is already set for the successor takes precedence. The successor does not
+ * join any trial.
  */
 export function passedOn(
   { groups, values, ...trials }: DraftLevels,

@@ -1,6 +1,7 @@
 /**
- * Secrets of groups, of members and under trial. Each has a key of its own, wrapped for the members of its
- * level and for whoever may lead. Every draft brings these readers up to date.
+ * Handles the secrets that are set on a group or a member, or are on trial. Each is encrypted with its own
+ * key. That key is wrapped for the members of the secret's level, the leader and the standbys, and every
+ * draft updates this list of readers.
  */
 
 import { assert } from '../assert.ts';
@@ -74,7 +75,8 @@ export function withReaders(payload: Payload, sealer: SecretSealer | undefined):
     const readers = entitledTo(payload, secret);
     const kept = (secret.for ?? []).filter(({ fp }) => readers.has(fp));
     const lacking = servable(lackingOf(readers, kept), secret, sealer);
-    // A leader that came by a recovery may be unable to open the secret. It passes the secret on as it is.
+    // A leader that took over with the recovery key may have no key to this secret. It then cannot add
+    // readers, and keeps the secret as it is.
     const key = lacking.length === 0 ? null : (openOwn(groveId, secret, sealer.own)?.key ?? null);
     const added = key === null ? [] : wrapFor(lacking, key, { groveId, secret: secret.name }, sealer);
     if (added.length === 0 && kept.length === secret.for?.length) return secret;
@@ -123,12 +125,16 @@ const withOtherReaders = memoized((payload: Payload) => {
 });
 
 /**
- * Remembers under which leader and standbys a member's own secret had all its keys. Outside trials its
- * readers change only when those do, so it need not be checked again until then.
+ * Marks each secret of a single member whose wrapped keys were found complete, with the leader and standbys
+ * at that time. Outside trials, the readers of such a secret change only when the leader or the standbys do,
+ * so the check can be skipped until then.
  */
 const servedUnder = new WeakMap<SealedValue, string>();
 
-/** Fingerprints of the members that are to have the key of one of `levelSecrets`. */
+/**
+ * Returns the fingerprints of the members that should have the key to a secret of a group, a member or a
+ * trial. They always include the leader and the standbys.
+ */
 function entitledTo(payload: Payload, secret: SealedValue): ReadonlySet<string> {
   const trial = trialWith(payload, secret);
   const { on, readers } = secret;
@@ -184,7 +190,10 @@ export function awaitedReaders(payload: Payload): readonly string[] {
   return [...new Set([...named, ...awaitedKeys(payload)].map(({ fp }) => fp))];
 }
 
-/** Fingerprints of the members whose own value of some param is a secret whose key they await. */
+/**
+ * Returns the fingerprints of the members that cannot open one of the secrets that apply to them, because the
+ * leader has not yet wrapped its key for them.
+ */
 export function membersAwaitingKeys(payload: Payload): ReadonlySet<string> {
   const isWithoutValue = (fp: string) =>
     valuesOf(payload, fp).some(
@@ -213,9 +222,9 @@ export function openValue(payload: Payload, secret: SealedValue, own: OwnKey): R
 
 // g[impl levels.carried]
 /**
- * Carries the values of groups and members over to a grove that replaces `from`. A trial is not carried over.
- * A secret that this node cannot open keeps its place without any key, so that no member falls back to the
- * value of a lower level.
+ * Copies the values of groups and members into a new grove that replaces `from`. A trial is not copied. A
+ * secret that this node cannot open is kept as an empty entry without keys, so that its members do not
+ * silently fall back to their group's or the grove's value.
  */
 export function* carryValuesInSteps(
   from: Payload,
@@ -235,7 +244,8 @@ export function* carryValuesInSteps(
     values.push(isSealed(value) ? sealedAgain(value) : value);
     if (isSealed(value)) yield 2;
   }
-  // Wrap no keys for a lost leader, because whoever has its machine could open them.
+  // Wrap no keys for a former leader whose machine is lost, because whoever has that machine could unwrap
+  // them.
   const keyOf = (fp: string) => (lost.includes(fp) && fp !== leader_fp ? null : sealer.keyOf(fp));
   const next = withLevels(
     { ...from, grove_id: groveId, leader_fp, standby: [] },

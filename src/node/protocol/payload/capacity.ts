@@ -1,9 +1,10 @@
 /**
  * The capacity of a grove: the size up to which its leader lets a payload grow.
  *
- * It is a field of the payload, so it is signed and outlives a change of leaders. A node that joins, heals or
- * was off does not have that field yet, so a line with a payload names the capacity at its start. The
- * leader's roster proves it (`roster.ts`).
+ * The capacity is a field of the payload, so it is signed and survives a change of leader. A node that is
+ * joining, is repairing its database or was off may not have a payload with that field yet. A message that
+ * carries a payload therefore also states the capacity at its start, and the sender proves that number with a
+ * member list that the leader has signed (`roster.ts`).
  *
  * What must always hold: a grove at the default capacity has no such field, and has the bounds of
  * `limits.ts`.
@@ -19,8 +20,8 @@ const mebibyte = 1_048_576;
 
 // g[impl capacity.field]
 /**
- * Reads a payload's capacity. Returns undefined if the field is absent, or if this program cannot read it,
- * which makes it an unknown part.
+ * Reads a payload's `capacity` field. Returns undefined if the field is absent or unreadable. An unreadable
+ * field is treated as coming from a newer release (`unknown-parts.ts`).
  */
 export function readCapacity({ capacity }: JsonObject): Capacity | undefined {
   if (!isObject(capacity)) return undefined;
@@ -33,7 +34,8 @@ export function capacityOf({ capacity }: Pick<Payload, 'capacity'>): number {
 }
 
 /**
- * Sets a draft's capacity. The roster is left empty, because it is signed only when the draft is complete.
+ * Sets the capacity of a drafted payload. `capacity.roster`, a signature that covers the version number and
+ * the members, is left empty, because it can be made only when the draft is complete.
  */
 export function withCapacity({ capacity: _earlier, ...payload }: Payload, bytes: number): Payload {
   return bytes === payloadBytesLeaderMax ? payload : { ...payload, capacity: { bytes, roster: '' } };
@@ -45,7 +47,10 @@ export function formatCapacity(bytes: number): string {
   return bytes % kibibyte === 0 ? `${bytes / kibibyte}KiB` : String(bytes);
 }
 
-/** The advice for a grove that needs more than `bytes`. */
+/**
+ * Returns the advice for an operator whose grove has outgrown `bytes`: see what takes up the space, and raise
+ * the size limit if it can go higher.
+ */
 export function moreRoom(bytes: number): Wording {
   const look = say`${step('grove capacity')} shows what takes the room`;
   const higher = [4 * mebibyte, capacityBytesMax].find((capacity) => capacity > bytes);

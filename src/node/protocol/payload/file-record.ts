@@ -27,29 +27,39 @@ import { allSecretNames } from '../secrets/readers-rule.ts';
 import type { Change, FileFacts, FileRecord, Payload, Place, TakenBack, Value } from '../types.ts';
 import { appOfParam, shortDigest } from './signed-app.ts';
 
-/** The limit is this high because undoing a table of sites takes back a value for each site. */
+/**
+ * The most undone values that the record remembers. The limit is high because undoing one change to a table
+ * of sites can undo a value for every site.
+ */
 const takenBackMax = 4_096;
 
 export const emptyFileRecord: FileRecord = { seq: 0, takenBack: [], deployed: [], joined: [], tabled: [] };
 
 /**
- * Represents a member's membership of a group as a place. Its name begins with `@`, so no param can have it.
+ * Encodes a member's membership of a group as a `Place` (a param name and a level), so that the record can
+ * treat it like a value. The name begins with `@`, which no param name does.
  */
 export const seatOf = (fingerprint: string, group: string): Place => ({ name: `@${fingerprint}`, on: group });
-/** Returns the member of a place that `seatOf` made, or undefined for the place of a value. */
+/**
+ * The inverse of `seatOf`: returns the member's fingerprint, or undefined if the `Place` is that of an
+ * ordinary param.
+ */
 export const seatedMember = ({ name }: Place) => (name.startsWith('@') ? name.slice(1) : undefined);
 
 export const stateOfText = (text: string) => shortDigest(sha256Hex(utf8Bytes(text)));
 export const isEmptyState = (state: string) => state.startsWith('-');
 /**
- * For the state of a secret (`#` and a number), the version that holds the secret. Undefined for any other
- * state.
+ * The record writes an undone secret as `#` and the number of a version that contains the secret. Returns
+ * that number, or undefined if the text has another form.
  */
 export const versionOfSecret = (state: string) =>
   state.startsWith('#') ? Number(state.slice(1)) : undefined;
 export const takenBackKey = (one: TakenBack) => `${one.was} ${placeKey(one)}`;
 
-/** Returns the state of a place in the form of `TakenBack.was`, as if the trials were promoted. */
+/**
+ * Describes the current value of a param on one level, or a group membership, in the notation of
+ * `TakenBack.was`. Values on trial count as if they were already promoted.
+ */
 export function stateAt(payload: Payload, place: Place): string {
   const member = seatedMember(place);
   if (member !== undefined) return groupsOf(payload, member).includes(place.on ?? '') ? '+' : '-';
@@ -59,7 +69,7 @@ export function stateAt(payload: Payload, place: Place): string {
   return release === undefined || isSealed(release) ? '-' : `-${stateOfText(release.value)}`;
 }
 
-/** The value that a place has once the trials are promoted. */
+/** Returns the value that a param will have on this level once the trials are promoted. */
 export function headingValue(payload: Payload, place: Place): Value | undefined {
   const [tried, key] = [triedValues(payload), placeKey(place)];
   return tried.has(key) ? tried.get(key) : valueAt(payload, place);
@@ -75,7 +85,10 @@ const triedValues = memoized(
     ),
 );
 
-/** Returns the value that a member or a group inherits from the wider levels. */
+/**
+ * Returns the value that would apply if this level had none: a member's comes from its groups or the grove,
+ * and a group's from the grove.
+ */
 export function inheritedValue(payload: Payload, { name, on }: Place): Value | undefined {
   const levels = on === undefined ? [] : [...groupsOf(payload, on), undefined];
   return levels.map((level) => headingValue(payload, placeOf({ name, on: level }))).find(Boolean);
@@ -133,8 +146,9 @@ export function withFileFacts(record: FileRecord, facts: FileFacts): FileRecord 
 
 // g[impl taken-back.founded]
 /**
- * The record for the first version of a grove that is founded again. The numbers begin anew there, so the
- * entries get the number 0, which no version has. A secret that was taken back can no longer be opened.
+ * Adapts the record for the first version of a grove that is founded again. Version numbers restart there, so
+ * the old entries get the number 0, which no version has. Entries for undone secrets also point to version 0,
+ * because the old versions that held those secrets can no longer be opened.
  */
 export function recordOfNewGrove(record: FileRecord, { members }: Pick<Payload, 'members'>): FileRecord {
   const listed = new Set(members.map(({ fp }) => fp));
@@ -161,7 +175,10 @@ function hasSameEntries(old: FileRecord, next: FileRecord): boolean {
 }
 
 // g[impl taken-back.values] g[impl taken-back.no-secret]
-/** Adds the values that this version takes back to the list, and removes those that it publishes again. */
+/**
+ * Updates the list of undone values: adds the values that this version undoes, and removes those that it
+ * publishes again.
+ */
 function takenBackAfter(known: readonly TakenBack[], step: RecordStep): readonly TakenBack[] {
   const { change, before, after } = step;
   const replaced = [...byPlace(placesGoingBack(step)).values()]
@@ -213,16 +230,16 @@ function placesGoingBack({ change, isOwn, before }: RecordStep): readonly Place[
       .flatMap(({ name, members }) => members.map((fp) => seatOf(fp, name)));
     return [...set, ...secrets, ...unset, ...moved, ...dropped];
   }
-  // A trial that the leader aborts by itself is not recorded. The cause may be temporary, and the next trial
-  // judges those values again.
+  // When the leader aborts a trial automatically, the trial's values are not recorded as undone. The failure
+  // may be temporary, and if the values are published again, a new trial will test them.
   if (change.kind !== 'trial' || change.step !== 'abort' || isOwn) return [];
   const { set = [], unset = [] } = trialsOf(before).find(({ id }) => id === change.id) ?? {};
   return [...set, ...unset];
 }
 
 /**
- * Returns a function that maps a removed member to the new holder of its label, or to undefined if there is
- * none. Any other level maps to itself.
+ * Returns a function that follows replacements of members. It maps a removed member to the member that now
+ * has its label, or to undefined if the label is unused. Groups and remaining members map to themselves.
  */
 function successors({ before, after }: RecordStep): (level: string) => string | undefined {
   if (before.members === after.members) return (level) => level;
@@ -236,9 +253,10 @@ function successors({ before, after }: RecordStep): (level: string) => string | 
 }
 
 /**
- * Keeps at most `max` entries. Each version gets an equal share, as does each param within a version, and
- * newer entries come first. One entry is enough to stop a file that still has a whole commit, so the undo of
- * a large commit must not push out the undo of a single value.
+ * Cuts the list of undone values down to `max` entries. Each version gets an equal share, as does each param
+ * within a version, and newer entries are preferred. A single entry is enough to detect a params file that
+ * still contains an undone commit. Equal shares therefore lose little, and they keep the undo of a large
+ * commit from evicting the undo of a single value.
  */
 export function mostTelling(all: readonly TakenBack[], max: number): readonly TakenBack[] {
   if (all.length <= max) return all;

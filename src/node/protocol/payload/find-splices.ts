@@ -66,8 +66,9 @@ function changesIn(bytes: Bytes, pair: Pair): readonly Pair[] {
 }
 
 /**
- * Pairs the entries of the differing part in one pass. A removed entry is paired with an entry that is added
- * in its position, since it was probably edited.
+ * Pairs the JSON entries (fields or array elements) of the base with those of the next payload, within the
+ * range where the two differ. If one entry was removed and another was added in the same position, they are
+ * paired too, since that was probably an edit.
  */
 function pairEntries(bytes: Bytes, pair: Pair, differing: Pair): readonly Pair[] {
   const keyed = (side: keyof Pair) =>
@@ -76,7 +77,10 @@ function pairEntries(bytes: Bytes, pair: Pair, differing: Pair): readonly Pair[]
       key: keyOf(bytes[side], range),
     }));
   const [before, after] = [keyed('base').reverse(), keyed('next').reverse()];
-  /** For each key: its remaining entries in the base, minus its remaining entries in the next payload. */
+  /**
+   * For each key, how many more unpaired entries the base has than the next payload. A positive number means
+   * removals, and a negative one additions.
+   */
   const surplus = new Map<string, number>();
   const count = (key: string, step: number) => surplus.set(key, (surplus.get(key) ?? 0) + step);
   for (const { key } of before) count(key, 1);
@@ -145,9 +149,9 @@ function commonTail({ base: one, next: other }: Sides<DataView>, pair: Pair, byt
 }
 
 /**
- * Joins neighbouring changes, because receivers accept only a limited number of splices. Only the longest
- * unchanged stretches stay out of the patch. Where there are many changes, those whose gap is shorter than
- * the cost of a splice are joined too.
+ * Merges neighbouring changes into one splice, because receivers accept only `splicesMax` splices. The
+ * changes with the shortest unchanged gaps between them are merged. If there are more than
+ * `payloadSplicesMax` changes, a gap is also merged when sending it costs no more than another splice would.
  */
 function joinNearest(changes: readonly Pair[], splicesMax: number): readonly Pair[] {
   const gaps = changes.map(({ base }, index) => ({

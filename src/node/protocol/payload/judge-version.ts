@@ -35,8 +35,8 @@ export interface Holding extends OurMembership {
   /** The leader's public key as 64 hex digits, or null until this node has received it. */
   readonly leaderKey: string | null;
   /**
-   * The keys from which a valid chain of terms may start. If absent, the chain must start with the founder's
-   * key.
+   * The trusted keys with which a payload's chain of leaders may start. If absent, the chain must start with
+   * the founder's key.
    */
   readonly pins?: TermsPins;
   readonly version: VersionId;
@@ -88,7 +88,10 @@ export type VerifiedVerdict =
    * A valid payload for a joining node that does not list the node: it is not invited yet, or was revoked.
    */
   | ({ readonly kind: 'not-listed' } & Judged)
-  /** A joining node got a payload that is older than one it held of this grove before. */
+  /**
+   * A node that rejoins a grove was offered a payload older than the one it held before it left. Applying it
+   * would be a rollback.
+   */
   | ({ readonly kind: 'below-floor'; readonly floorSeq: number } & Judged)
   | RefusedVerdict;
 
@@ -106,8 +109,9 @@ export function judgeCandidate(holding: Holding, message: VersionMessage): Candi
   const succession = read.value;
   const candidate = versionOf(succession, seq, '');
   const isFirst = holding.version.seq === 0;
+  // Once this node holds a payload from after a recovery, any payload from before that recovery is stale, so
+  // its signature need not be checked.
   // g[impl terms.recovery]
-  // A payload from before a recovery is older, whatever its signature.
   const isEnded = !isFirst && pinsOfHolding(holding).founder === null && isLater(holding.version, candidate);
   if (isEnded) return { kind: 'stale', seq };
   const stranger = strangerProblem(holding, succession, leader_fp);
@@ -145,8 +149,8 @@ function strangerProblem(holding: Holding, { terms }: Succession, leader: Json |
     return leader === expected ? null : 'the version names another leader than this node has';
   }
   const [first] = terms;
-  // A node that joins by address knows no recovery key: the leader that its operator named has to be in the
-  // chain.
+  // A node that joins by address does not know the recovery key yet, so it skips this check. It requires
+  // instead (below) that the chain includes the leader whom its operator named.
   if (first.recovery !== undefined && (recoveryKey !== null || !isJoining))
     return recoveryKey === null ? 'the leader began with a recovery key that this node does not know' : null;
   const leaders = terms.map(({ leader_key }) => fingerprintOfKey(leader_key));
@@ -198,21 +202,24 @@ export interface JudgeOptions {
    * minutes ahead. By default the date never matters.
    */
   readonly strictTimestampWindow?: boolean;
-  /** The newest seq this node held of the grove it joins again; 0 when it held none. */
+  /**
+   * For a node that rejoins a grove, the highest version number that it held before it left. 0 if it never
+   * held a version of this grove.
+   */
   readonly floorSeq?: number;
   /** The term chain of the version that `floorSeq` names. */
   readonly floorTermChain?: string | undefined;
   /** The operator accepts a payload that is older than `floorSeq`. */
   readonly acceptRollback?: boolean;
-  /** The operator accepted this payload despite its jump of the number. */
+  /** The operator has accepted this payload although its version number is suspiciously far ahead. */
   readonly acceptJump?: boolean;
   /** By default, the protocol's own limits apply. */
   readonly limits?: PayloadLimits | undefined;
 }
 
 /**
- * Decides on a payload whose signature was checked. A leader judges like any member, and so adopts a newer
- * payload that its own key has signed.
+ * Decides what to do with a payload whose signature has been checked. The leader applies the same rules as
+ * any member, so it adopts a payload that its own key has signed if that is newer than the one it holds.
  */
 export function judgeVerified(
   holding: Holding,
@@ -252,8 +259,8 @@ function judgeSameSeq(holding: Holding, judged: Judged): VerifiedVerdict {
 
 // g[impl payload.future] g[impl payload.age]
 function judgeTime(payload: Payload, options: JudgeOptions, judged: Judged): VerifiedVerdict | null {
-  // By default the date is ignored. It does not order payloads, and the payload may name the time server that
-  // would correct this node's clock.
+  // By default the payload's date is ignored. Dates play no part in ordering payloads, and a node with a
+  // wrong clock may need this very payload to learn the address of its time server.
   if (options.strictTimestampWindow !== true) return null;
   const createdAt = parseTimestamp(payload.created_at) ?? 0;
   if (createdAt - options.now > futureToleranceMs)

@@ -16,17 +16,19 @@ export function paramNameOf(written: string): string {
 }
 
 /**
- * Returns the name that a word in a params file, a definition or a template means. A valid name in capitals
- * stays as it is, because existing groves have such names. A text that cannot become a name also stays, so
- * that its refusal quotes the file.
+ * Converts a name as it is written in a params file, a definition or a template to the name that Grove uses.
+ * A name that is already valid stays unchanged even if it is in capitals, because existing groves have such
+ * names. A text that cannot be converted also stays unchanged, so that the error message quotes what the file
+ * says.
  */
 export function nameInFile(written: string): string {
   return isName(written) || !isName(paramNameOf(written)) ? written : paramNameOf(written);
 }
 
 /**
- * Reads a name that a person has typed in the same way as one in a file. A text with blanks is left alone,
- * because they come from a misplaced quote. So is `member.…`, which is meant for the member's label.
+ * Converts a name that a person has typed, like `nameInFile`. Two kinds of text stay unchanged: one with
+ * spaces, which probably comes from a misplaced quote, and one that begins with `member.`, which refers to
+ * the member's label.
  */
 export function typedName(typed: string): string {
   return /\s|^member\./.test(typed) ? typed : nameInFile(typed);
@@ -41,8 +43,9 @@ export function unprefixedName(typed: string): string {
 }
 
 /**
- * Returns each name of a program together with its other spelling. `apply` turns the `PORT` of a .env file
- * into `port`, so a name in capitals stands for both params. Likewise `maxItems` also stands for `max-items`.
+ * Returns the param names that a program asks for, each with its alternative spelling. For example, `apply`
+ * turns `PORT` in a .env file into `port`, so `PORT` matches both `PORT` and `port`. Likewise `maxItems` also
+ * matches `max-items`.
  */
 export function spellingsOfNames(names: readonly string[]): readonly string[] {
   const other = (name: string) =>

@@ -7,7 +7,7 @@ import { labelCharactersMax } from '../limits.ts';
 
 const namePattern = /^[a-zA-Z][a-zA-Z0-9-]{1,61}[a-zA-Z0-9]$/;
 
-/** The rule for names, to end a sentence that refuses one. */
+/** The rule for valid names in words. Error messages about an invalid name end with it. */
 export const nameRule =
   '3 to 63 letters, digits and hyphens, beginning with a letter and not ending with a hyphen';
 

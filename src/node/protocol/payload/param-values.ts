@@ -38,7 +38,7 @@ export function kindOfValue(value: string): ParamKind {
   return breaksLine.test(plainValue('text', value)) ? 'multiline' : 'text';
 }
 
-/** The advice that ends the refusal of a value or a template that is too large or binary. */
+/** The advice that is appended to the error message when a value or a template is too large or binary. */
 export const sourceAdvice = '. A signed app carries a large or binary file as a `source` in `render`';
 
 /**

@@ -41,7 +41,8 @@ export interface PayloadDiff {
  * list of the result is in ascending order.
  */
 export function diffPayloads(previous: Payload | null, next: Payload): PayloadDiff {
-  // A payload that was drafted here or came as a patch shares an unchanged list.
+  // If the members did not change, a payload that was drafted on this node or received as a patch reuses the
+  // previous payload's array. Comparing references then saves comparing every member.
   const hasSameMembers = previous?.members === next.members;
   return {
     ...(hasSameMembers ? sameMembers : diffMembers(previous?.members ?? [], next.members)),

@@ -1,18 +1,22 @@
 /**
- * The order of payloads, shared by candidates, hellos, the store, parked payloads, floors and revocations. It
- * is total and does not depend on the order of arrival, so all nodes end with the same payload.
+ * The order of payloads, which is used wherever two versions are compared. It is total and does not depend on
+ * the order of arrival, so all nodes end with the same payload.
  *
- * The leaders' terms count before the number. The **term chain** of a payload describes them as text: the
- * start of the chain, one part for each change of leaders, and the issue of the present leader's grants. For
- * example, `3.<fingerprint>/1.2.<fingerprint>/4` means recovery 3, a takeover by the standby with rank 2
- * under grants of issue 1, and a leader whose grants have issue 4. Payloads of the founder have no term chain
- * until a grant is withdrawn.
+ * The history of leaders takes precedence over the version number. The **term chain** of a payload writes
+ * that history as text: how the chain began, one part for each change of leader, and the current **issue**, a
+ * counter that the leader raises to withdraw the grants of its standbys. For example,
+ * `3.<fingerprint>/1.2.<fingerprint>/4` means recovery 3, a takeover by the standby with rank 2 whose grant
+ * had issue 1, and a current issue of 4. The founder's payloads have no term chain until it withdraws a
+ * grant.
  */
 import { assert } from '../assert.ts';
 import { integerMax, termsMax } from '../limits.ts';
 import type { VersionId } from '../types.ts';
 
-/** One leader of the chain, with the issue number of its grants and its successor. */
+/**
+ * One leader in a term chain. `issue` is the generation of the grants that this leader gave its standbys, and
+ * `successor` is the standby that took over from it.
+ */
 export interface TermChainStep {
   readonly issue: number;
   readonly successor: { readonly rank: number; readonly fingerprint: string } | null;
@@ -58,7 +62,8 @@ export function compareTermChains(left: string | undefined, right: string | unde
   if (byBeginner !== 0) return byBeginner;
   for (const [index, step] of one.steps.entries()) {
     const against = other.steps[index];
-    // While all earlier steps are equal, neither chain has ended.
+    // Only a chain's last step has no successor. All earlier steps were equal and had one, so the other chain
+    // must have this step too.
     assert(against !== undefined, 'a chain goes on as long as there are successors');
     const decided = compareSteps(step, against);
     if (decided !== 0) return decided;

@@ -79,8 +79,9 @@ export function patchedPayload(
 }
 
 /**
- * Parses only the runs of list entries that splices touch. `text` is the patched field with its name, and the
- * splices' offsets count from its start. Returns undefined if the field has to be parsed whole.
+ * Applies splices to a field that is a list, and parses only the entries that they touch. `text` is the
+ * patched field including its name, and the splices' offsets are relative to the start of the field. Returns
+ * undefined if the whole field has to be parsed instead.
  */
 function patchedList(
   name: string,

@@ -1,6 +1,7 @@
 /**
- * The room that a payload takes. Members, their wrapped keys and params share it. A member whose public key
- * is not known yet counts with its wrapped key, so that the key fits when the member is heard.
+ * Calculates how much of its size limit a payload uses. Members, their wrapped keys and params all count
+ * towards it. The leader cannot wrap a key for a member until it learns the member's public key, but the
+ * space is counted from the start, so that the wrapped key is sure to fit later.
  */
 
 import { isFingerprint } from '../encoding/ids.ts';
@@ -34,8 +35,8 @@ const grantBytes = 512;
 /** The least room to reserve for a trial. It is enough for the recipe that upgrades Grove. */
 const trialBytesMin = 16_384;
 /**
- * The warning about low room comes when only this share of the capacity is left beside the reserve, so that
- * no enrolment can skip the warning.
+ * The low-space warning starts while this share of the capacity is still free on top of `reserveBytes`. The
+ * margin ensures that one batch of new members cannot use up the reserve before the warning has appeared.
  */
 const noticeShare = 1 / 20;
 
@@ -112,9 +113,10 @@ export const isShortOfBytes = memoized((payload: Payload): boolean => {
 });
 
 /**
- * Estimates what one more member adds to the payload: its entry, its key, its places in groups, its keys to
- * their secrets, and its own values. The average leaves out the leader, and the keys that a standby has to
- * every secret.
+ * Estimates how much one more member adds to the payload, as the average over the present members. It counts
+ * the entry in the member list, the wrapped grove key, group memberships, wrapped keys of other secrets, and
+ * values that are set for that member alone. The leader is not typical and is left out, as are the keys that
+ * standbys have to every secret.
  */
 export function sizeOfMember(payload: Payload): JsonSize {
   const { members, groups = [], values = [], leader_fp } = payload;
@@ -176,9 +178,9 @@ export function countedValues(payload: Payload, json: Json = toJson(payload)): n
 
 // g[impl payload.keys-wait]
 /**
- * Drops enough of the newly wrapped keys from `next` to save `excessBytes`. An earlier release filled groves
- * without counting these keys, and in such a grove a key that does not fit must not block the change that it
- * comes with. The leader and the standbys always get their keys.
+ * Leaves some newly wrapped grove keys out of `next`, enough to save `excessBytes`. An earlier release did
+ * not reserve space for these keys, so a grove that it filled may have no room for them. That must not block
+ * the unrelated change that is being published. The leader and the standbys always get their keys.
  */
 export function withoutExcessKeys(current: Payload, next: Payload, excessBytes: number): Payload {
   const [before, after] = [groveKeyOf(current), groveKeyOf(next)];

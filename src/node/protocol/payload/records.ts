@@ -1,4 +1,7 @@
-/** A record is a line of a list that holds a JSON object, such as one peer of a tunnel. */
+/**
+ * The value of a param can be a list with one item on each line. A line that holds a JSON object, such as one
+ * peer of a VPN tunnel, is called a record.
+ */
 import type { Json, JsonObject } from '../types.ts';
 
 export type ListRecord = JsonObject;

@@ -1,15 +1,15 @@
 /**
- * The leader's requests that members try again what they undid or failed, restart a working app, or end a
- * hold.
+ * The leader's requests to members: retry a change that failed or was undone, restart a working app, or
+ * resume an app that is on hold.
  *
- * A request has to be signed, reach a member that is off for a month, and outlive a change of leaders. The
- * payload does all of that, so a request is published as a version and stays in the later ones. It names an
- * app, a level or a param, and so has no room for a value or a command.
+ * A request has to be signed, reach a member that is off for a month, and survive a change of leader.
+ * Payloads already do all of that, so a request is published as a version and stays in the later versions. It
+ * can only name an app, a level or a param, and so cannot carry a value or a command.
  *
- * In the signed form the requests stand inside the object `after`, and restarts and resumes have lists of
- * their own there. A payload that needs no `after` gets `noBase` in its place.
+ * In the signed JSON the requests are nested inside the object `after`, in separate lists for retries,
+ * restarts and resumes. A payload that has no real `after` gets the dummy version `noBase` there.
  *
- * What must always hold: only this file knows where the requests stand in the JSON. The typed view has the
+ * What must always hold: only this file knows where the requests are in the JSON. The typed view has the
  * field `retries`, and its `after` names only a version.
  */
 
@@ -27,17 +27,23 @@ import { isName, labelProblem } from './names.ts';
 export const retriesMax = 64;
 
 /**
- * The placeholder for `after` in a payload that has requests but no real `after`. Unless the issue was
- * raised, `after` is only an upper bound on a version's number, and this number is too high to bound
- * anything.
+ * Requests are nested in the field `after`, so a payload that has no real `after` gets this dummy version
+ * there. It is harmless: unless the leader has raised `issue`, `after` serves only as an upper bound on a
+ * version number, and this number is the highest possible.
  */
 const noBase: VersionId = { hash: '0'.repeat(64), seq: integerMax };
-/** The placeholder that the signed form has instead of `noBase` when the payload has marks of returns. */
+/**
+ * The dummy version that replaces `noBase` in the signed JSON when the payload has rollback marks
+ * (`returns.ts`).
+ */
 const noBaseWithReturns: VersionId = { ...noBase, hash: 'f'.repeat(64) };
 /** The placeholder that the signed form has instead of `noBase` when the payload has requests to resume. */
 const noBaseWithResumes: VersionId = { ...noBase, hash: 'e'.repeat(64) };
 
-/** The fields that are stored inside `after` although they are not part of the version that it names. */
+/**
+ * Fields that are nested inside `after` in the signed JSON, but have nothing to do with the version that
+ * `after` identifies.
+ */
 const guestFields = ['retries', 'restarts', 'resumes', 'displaced', 'returns'];
 
 const requestKinds = ['retry', 'restart', 'resume'] as const;
@@ -49,10 +55,11 @@ export function requestKind({ restart, resume }: RetryScope): RequestKind {
 
 // g[impl retry.field] g[impl resume.field]
 /**
- * Builds the field `after` of a payload that has requests, a displaced trial or marks of returns. Every
- * release must print a stored version exactly as it was signed, so these rules cannot change: `noBase` is
- * signed only beside a `retries` list, and beside returns or resumes an empty `retries` is left out unless
- * there are restarts or a displaced trial.
+ * Builds the field `after` for a payload that has requests, a displaced trial or rollback marks (`returns`).
+ * Every release must serialise a stored version exactly as it was signed, so these rules can never change:
+ * - The dummy version `noBase` always comes with a `retries` list.
+ * - If there are returns or resumes, an empty `retries` list is left out, unless there are also restarts or a
+ *   displaced trial.
  */
 export function afterWithRetries(
   requests: readonly Retry[],
@@ -76,8 +83,8 @@ export function afterWithRetries(
 }
 
 /**
- * Removes the requests, a displaced trial, the marks of returns and the placeholder `noBase` from the field
- * `after`.
+ * Strips the field `after` down to the version that it identifies, by removing the requests, the displaced
+ * trial and the rollback marks. If that version is only a dummy, the result has no `after`.
  */
 export function afterWithoutRetries(after: VersionId): Pick<Succession, 'after'> {
   if (!('retries' in after || 'resumes' in after || 'returns' in after)) return { after };
@@ -141,7 +148,10 @@ function isRetry(entry: Json): entry is Retry {
 }
 
 // g[impl retry.kept]
-/** Adds a request, and drops the earlier requests that it covers. */
+/**
+ * Adds a retry, restart or resume request to the payload. Earlier requests of the same kind are dropped if
+ * the new one's scope includes theirs.
+ */
 export function withRetry(payload: Payload, retry: Retry): Payload {
   const others = (payload.retries ?? []).filter((earlier) => !covers(retry, earlier));
   const group = requestKind(retry) !== 'retry' && groupDigest(payload, retry.on);
@@ -172,7 +182,10 @@ export function askedAtMs({ at, clocks }: Retry, fingerprint: string): number {
   return (parseTimestamp(at) ?? 0) + (clocks?.[clockKey(fingerprint)] ?? 0) * 1_000;
 }
 
-/** The request that this very version published. */
+/**
+ * Returns the retry, restart or resume request that is new in this version, if any. Requests carried over
+ * from earlier versions do not count.
+ */
 export function retryOf({ retries, seq, created_at }: Payload): Retry | undefined {
   return retries?.find((retry) => retry.seq === seq && retry.at === created_at);
 }

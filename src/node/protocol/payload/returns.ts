@@ -1,7 +1,7 @@
 /**
- * The marks that record an app's return to an earlier release. A member that skipped a release cannot tell by
- * itself that the release it gets is older than its data. Like the requests of `retries.ts`, the marks are
- * stored inside `after` in the signed form.
+ * When an operator rolls an app back to an earlier release, the payload records that in a **return mark**. A
+ * member that skipped a release cannot tell by itself that the release it receives is older than its data. In
+ * the signed JSON the marks are nested inside `after`, like the requests of `retries.ts`.
  */
 import { isObject } from '../encoding/strict-json.ts';
 import { appValues, definitionIn } from '../levels/assigned-apps.ts';
@@ -14,8 +14,8 @@ const leftMax = 32;
 
 // g[impl apps.return-mark]
 /**
- * Reads a payload's marks of returns. A mark that this program cannot read is dropped, and so permits no
- * return.
+ * Reads the marks that record rollbacks of apps. An unreadable mark is dropped, and so does not authorise a
+ * rollback.
  */
 export function readReturns({ after }: JsonObject): Pick<Payload, 'returns'> {
   const listed: readonly Json[] = isObject(after) && Array.isArray(after.returns) ? after.returns : [];
@@ -35,8 +35,8 @@ function isMark(entry: Json): entry is ReturnMark {
 }
 
 /**
- * Adds marks, and drops those whose release is assigned nowhere. Places that return to the same release share
- * one mark.
+ * Adds rollback marks to the payload, and drops each mark whose target release is no longer assigned on any
+ * level. Levels that roll back to the same release share one mark.
  */
 export function withReturns(payload: Payload, added: readonly ReturnMark[] = []): Payload {
   if (payload.returns === undefined && added.length === 0) return payload;
@@ -54,7 +54,10 @@ export function withReturns(payload: Payload, added: readonly ReturnMark[] = [])
   return returns.length === 0 ? rest : { ...rest, returns };
 }
 
-/** The short digests of the releases that the marked return to `digest` has left behind. */
+/**
+ * If the payload records a rollback of `app` to the release `digest`, returns the short digests of the later
+ * releases that were abandoned.
+ */
 export function leftFor({ returns }: Payload, app: string, digest: string): readonly string[] {
   return returns?.find((mark) => mark.app === app && mark.to === shortDigest(digest))?.left ?? [];
 }

@@ -1,14 +1,15 @@
 /**
- * The roster of a payload: its number, terms, capacity and the fingerprints of its members, with a signature
- * of their own.
+ * The roster is a short, separately signed summary of a payload: its version number, its chain of leaders,
+ * its capacity and the fingerprints of its members.
  *
- * A signature can be checked only when the whole payload is in memory, so a node reads a long line only from
- * a member, and only up to the capacity that it knows. But a site that was off has missed the raise, and may
- * find nobody except a new hub, or a standby that a thief has removed. So the sender first shows the roster,
- * which fits a line of the default size.
+ * A payload's signature can be checked only once the whole payload is in memory. To protect its memory, a
+ * node therefore accepts a long message only from a member, and only up to the capacity that it knows. But a
+ * site that was off may have missed a raise of the capacity, and the only peer that it can reach may be one
+ * that it does not know as a member: a new hub, or a standby that a thief with the leader's key has removed.
+ * So the sender first sends the roster, which fits within the default limit.
  *
- * What must always hold: a roster only lets its sender send a longer line. The payload in that line is judged
- * like any other.
+ * What must always hold: a roster only allows its sender to send a longer message. The payload in that
+ * message is judged like any other.
  */
 import { fingerprintOfKey } from '../crypto/keys.ts';
 import {
@@ -59,8 +60,9 @@ export function readRoster({ roster, signature, leader_key }: JsonObject): Roste
 
 // g[impl capacity.roster]
 /**
- * Returns the capacity in a roster if a leader has signed it, and if the sender is a member according to
- * `current` or to a roster that is newer than `current`. Otherwise it returns undefined.
+ * Verifies a roster, and returns the capacity that it states, or undefined if the roster cannot be trusted. A
+ * rightful leader must have signed it. The sender must also be a member, either in `current` or in the roster
+ * itself if that is newer than `current`.
  */
 export function provenCapacity(
   { roster, signature, leader_key }: RosterMessage,
@@ -72,8 +74,8 @@ export function provenCapacity(
   const succession = readSuccession(roster);
   if (grove_id !== current.grove_id || !isCapacity(capacity) || !isCount(seq) || !succession.ok)
     return undefined;
-  // After a recovery, this comparison also rules out every chain of terms that does not begin with the
-  // recovery key.
+  // If `current` is from after a recovery, a roster whose chain of leaders does not begin with the recovery
+  // key never counts as newer.
   const isAhead = isLater(versionOf(succession.value, seq, ''), versionOf(current, current.seq, ''));
   const isNewMember = isAhead && Array.isArray(members) && members.includes(fingerprint);
   if (!isNewMember && !isListed(memberFingerprints(current), fingerprint)) return undefined;

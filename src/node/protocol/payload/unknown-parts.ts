@@ -1,7 +1,7 @@
 /**
- * Lists fields, kinds and secrets of a payload that belong to a newer protocol version. Members store and
- * forward such a payload; a leader would lose those parts when it drafts the next payload from its own view,
- * so it must not publish.
+ * Lists the fields, kinds and secrets of a payload that belong to a newer protocol version. Members store and
+ * forward such a payload unchanged. A leader must not publish on top of it, because it drafts from the fields
+ * that it understands, and would lose the others.
  */
 
 import { fewOf } from '../encoding/few-of.ts';
@@ -50,8 +50,9 @@ const listedOfLists = new WeakMap<readonly Json[], Set<string>>();
 
 // g[impl payload.upgrade-needed]
 /**
- * The unknown fields, kinds and secrets of an accepted payload, each once, as text for operators. Empty: all
- * is known. Cached by the payload object, which never changes: the status asks each time it is read.
+ * Describes for operators each field, kind and secret of an accepted payload that this release does not know.
+ * The list is empty if it knows them all. The result is cached for each payload object, because every status
+ * request needs it.
  */
 export const unknownParts = memoized((payload: JsonObject): readonly string[] => {
   const parts = new Set(unknownFields(payload, payloadFields).map((field) => `field ${field}`));

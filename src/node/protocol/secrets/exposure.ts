@@ -12,7 +12,9 @@ import { leaderAndStandbys } from '../payload/member-list.ts';
 import type { Member, Payload, SealedValue, Secret } from '../types.ts';
 import { readersOf } from './secrets.ts';
 
-/** What a former reader knows. A secret is named by its key in `secretsByKey`. */
+/**
+ * The secrets that a former reader may still know. Each is identified by the same text as in `secretsByKey`.
+ */
 export interface Exposure {
   readonly fingerprint: string;
   readonly label: string;
@@ -25,8 +27,9 @@ export interface Exposure {
    */
   readonly leftAtSeq?: number;
   /**
-   * Set for a former leader or standby, in place of the two lists. It has the last payload on this node in
-   * which the member had that role, and the first in which it did not.
+   * Set for a former leader or standby, which could read every secret, so the two lists stay empty.
+   * `heldAtSeq` is the last payload on this node in which the member had that role, and `endedAtSeq` is the
+   * first in which it did not.
    */
   readonly role?: { readonly heldAtSeq: number; readonly endedAtSeq: number };
 }
@@ -42,8 +45,8 @@ export interface AwaitedSecret {
 }
 
 /**
- * Groups the secrets of all levels by their place, so that a secret under trial is listed with the one that
- * it would replace. The key for a secret of the whole grove is just its name.
+ * Groups all secrets by name and level, so that a secret on trial is listed with the one that it would
+ * replace. For a secret of the whole grove, the map's key is just the name.
  */
 export function secretsByKey(payload: Payload): ReadonlyMap<string, readonly SealedValue[]> {
   return groupedBy(allSecrets(payload), secretKey);
@@ -102,9 +105,9 @@ export function groupExposuresOf(before: Payload, after: Payload): readonly Expo
 
 // g[impl secret.former-roles]
 /**
- * Returns a record for each member whose role as leader or standby ends with `after`. That role can open
- * every secret, so the record has version numbers instead of names. A list of names could be incomplete,
- * because a stolen leader could unset a secret that a recovery brings back.
+ * Returns a record for each member that stops being the leader or a standby in `after`. Such a member could
+ * open every secret, so the record gives version numbers instead of listing secrets. A list could be
+ * incomplete: a thief with the leader's key could unset a secret, which a recovery would later bring back.
  */
 export function roleExposuresOf(before: Payload, after: Payload): readonly Exposure[] {
   const staying = leaderAndStandbys(after);
@@ -133,16 +136,18 @@ function judgeSecrets(
   secrets: readonly SealedValue[],
 ): readonly JudgedSecret[] {
   const earlier = secretsByKey(before);
-  // A member's own secret goes to the machine that replaces it, and stays the same sealed text.
+  // When a machine replaces a member, that member's secrets move to the new machine's level, but keep their
+  // ciphertext. So earlier secrets are also looked up by ciphertext.
   const bySealed = new Map(levelSecrets(before).map((secret) => [secret.value, secret]));
   const isNext = isNextVersion(before, after);
-  // A standby reads every secret. The same issue of grants means that no standby was added and removed.
+  // A standby can read every secret. Removing a standby raises `issue`, so if `issue` is unchanged, no
+  // standby was added and removed again in the payloads that this node missed.
   const hasSameLeaders = before.leader_fp === after.leader_fp && before.issue === after.issue;
   const [labelsBefore, labelsAfter] = [before, after].map(
     ({ members }) => new Map(members.map(({ fp, label }) => [fp, label])),
   );
-  // A member's own secret can have had another reader only if this machine has replaced another one, or if
-  // the leaders have changed.
+  // A secret that is set for a single member can have had another reader only if that member has replaced
+  // another machine, or if the leader or the standbys have changed.
   const isOnlyOwners = ({ on = '' }: SealedValue) =>
     hasSameLeaders && labelsBefore?.has(on) === true && labelsBefore.get(on) === labelsAfter?.get(on);
   return secrets.map((secret) => {

@@ -13,24 +13,28 @@ const secretLinesMax = 512;
 /** A shorter line of a multi-line secret, such as a brace, is too common in other text to be hidden there. */
 export const secretLineCharactersMin = 8;
 /**
- * The fields of a secret record are hidden one by one, because a template writes them separately. A field
- * with fewer characters than this, such as a prefix length, is not a password.
+ * If a secret contains JSON objects, each of their fields is also hidden separately, because a template may
+ * write it alone. Fields shorter than this, such as a network prefix length, are not passwords and stay
+ * visible.
  */
 const secretFieldCharactersMin = 4;
 /**
- * A secret's decoded form is hidden only if it has at least this many bytes. Any password of four letters is
- * valid base64, and its three bytes would occur in other text by chance.
+ * A secret that is valid base64 is also hidden in its decoded form, but only if that has at least this many
+ * bytes. Any password of four letters is valid base64, and its three decoded bytes would occur in other text
+ * by chance.
  */
 const decodedBytesMin = 4;
 const tokenCharactersMin = 20;
 /**
- * A longer secret than this is found only in the forms that helpers write, which limits the size of the
- * search pattern.
+ * Secrets up to this length are also found with any mix of URL escapes and line breaks. A longer secret is
+ * found only in the exact forms that template helpers write, because its regular expression would be too
+ * large.
  */
 const escapedCharactersMax = 1_024;
 
 /**
- * The texts by which secrets can appear: whole and line by line, as they are and as each helper writes them.
+ * Returns every text that would reveal one of the secrets: the whole secret and each of its lines, both
+ * unchanged and as each template helper quotes or encodes them.
  */
 export function secretForms(secrets: readonly string[], lineCharactersMin = 1): readonly string[] {
   const forms = withFields(secrets).flatMap((secret) =>
@@ -42,10 +46,10 @@ export function secretForms(secrets: readonly string[], lineCharactersMin = 1): 
 }
 
 /**
- * Returns the forms of a secret inside a longer base64 text, such as the `user:password` of Basic
- * authentication. The secret can begin at any of the three positions in a group of bytes. For each position
- * there are two forms: the characters that depend on the secret alone, and those with which the text ends if
- * the secret is its last part.
+ * Returns the ways in which a secret can appear inside a longer base64 text, such as the `user:password` of
+ * Basic authentication. Base64 encodes three bytes at a time, so the secret has three possible alignments.
+ * Each gives two forms: the characters that depend only on the secret, and the end of the text in case the
+ * secret comes last.
  */
 function base64Forms(secret: string): readonly string[] {
   const bytes = utf8Bytes(secret);
@@ -89,7 +93,10 @@ function withoutEscapes(text: string): string {
   return text.replace(/(?:%[\da-f]{2})+/gi, (escapes) => new TextDecoder().decode(bytesOf(escapes)));
 }
 
-/** The bytes that `from-base64` makes of secrets, read by `toText`: whole and line by line. */
+/**
+ * Returns what the template helper `from-base64` makes of each secret, both whole and line by line. `toText`
+ * converts the decoded bytes to text.
+ */
 export function decodedForms(
   secrets: readonly string[],
   toText: (bytes: Uint8Array) => string,
@@ -158,7 +165,8 @@ function anySpelling(form: string, charactersMax?: number): RegExp {
  */
 function spellingsOf(character: string): string {
   const code = character.charCodeAt(0);
-  // In a command's output, each character stands for one byte.
+  // A command's output is read with one character for each byte, so a character up to 0xff may also be
+  // escaped as that single byte.
   const encodings = [[...utf8Bytes(character)], ...(code >= 0x80 && code <= 0xff ? [[code]] : [])];
   const encoded = encodings
     .map((bytes) => bytes.map((byte) => `%${byte.toString(16).padStart(2, '0')}`).join(''))

@@ -1,12 +1,12 @@
 /**
- * Results of the public-key work on secrets.
+ * Caches the results of public-key operations on secrets.
  *
- * A large grove has thousands of secrets with a key of their own. `apply` compares all of them, and a new
- * standby needs the key of each, which takes seconds. `draftPayload` cannot pause, so `fill-key-cache.ts`
- * does that work beforehand, in short steps.
+ * A large grove has thousands of secrets that each have their own key. `apply` decrypts all of them to
+ * compare them, and a new standby needs each key wrapped, which takes seconds. `draftPayload` is synchronous
+ * and would block the node for that long, so `fill-key-cache.ts` does the work beforehand, in short steps.
  *
- * What must always hold: a draft decides the same with an empty cache. An entry lives only as long as the
- * payload or request that has its key.
+ * What must always hold: a draft makes the same decisions with an empty cache. The maps are weak, so an entry
+ * lives only as long as the payload or request that it belongs to.
  */
 import type { Payload, SealedValue, Secret, SecretEdit, SecretEntry, WrappedKey } from '../types.ts';
 
@@ -19,37 +19,37 @@ export interface OpenedSecret extends Pick<Secret, 'name' | 'kind' | 'value'> {
 
 export const keyCache = {
   /**
-   * The opened secrets, keyed by this node's entry among their readers. That entry stays the same object
-   * while other readers come and go.
+   * The decrypted secrets. The map's key is this node's `WrappedKey` in the secret's list of readers, because
+   * that object stays the same when other readers are added or removed.
    */
   opened: new WeakMap<WrappedKey, OpenedSecret>(),
   /**
-   * The opened grove keys, keyed by the payload's entry for them. Each opening returns the same object, which
-   * `wrapped` needs to find its entries.
+   * The unwrapped grove key for each grove key entry of a payload. It ensures that unwrapping always gives
+   * the same object, which matters because the `wrapped` cache looks keys up by identity.
    */
   groveKeys: new WeakMap<SecretEntry, Uint8Array>(),
   /** The wrapped keys, stored under the secret's key and then under the reader's fingerprint. */
   wrapped: new WeakMap<Uint8Array, Map<string, WrappedKey>>(),
   /**
-   * Maps a secret to the same secret with its next readers. A draft that reuses this object finds it already
-   * printed, measured and validated.
+   * Maps a secret to its copy with an updated list of readers. The draft reuses that copy, so that the cached
+   * results of serialising, measuring and validating it still apply.
    */
   renewed: new WeakMap<SealedValue, SealedValue>(),
   /**
-   * The new keys that are reserved for the payload after a given one. Changes that are prepared at the same
-   * time share them.
+   * For each payload, the new keys that were generated in advance for the payload that will follow it.
+   * Changes that are being prepared at the same time share these keys.
    */
   reserved: new WeakMap<Payload, Map<string, Uint8Array>>(),
   /**
-   * The new keys that signed drafts have used. No later draft may use one again, because a member that it
-   * removes may have that key.
+   * The reserved keys that a signed payload has already used. A later draft must not use one again, because
+   * it may be removing a member that knows the key.
    */
   spent: new WeakSet<Uint8Array>(),
   /** The sealed value that was prepared for an edit. */
   sealed: new WeakMap<SecretEdit, SealedValue>(),
 };
 
-/** The keys that a draft on top of `current` may take. */
+/** Returns the unused keys that were generated in advance for the payload after `current`. */
 export function reserveOf(current: Payload): Map<string, Uint8Array> | undefined {
   const reserved = keyCache.reserved.get(current);
   for (const [name, key] of reserved ?? []) if (keyCache.spent.has(key)) reserved?.delete(name);
@@ -57,8 +57,8 @@ export function reserveOf(current: Payload): Map<string, Uint8Array> | undefined
 }
 
 /**
- * Lets a change reserve keys for the payload after `current`. It keeps the keys that it had reserved for the
- * payload after `earlier`.
+ * Creates the store for keys that are generated in advance for the payload after `current`. If the change was
+ * already being prepared on top of an `earlier` payload, the keys from then are carried over.
  */
 export function openReserve(current: Payload, earlier: Payload | null): void {
   const reserved = reserveOf(current) ?? new Map<string, Uint8Array>();

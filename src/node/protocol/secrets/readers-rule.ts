@@ -38,10 +38,12 @@ interface GainedReaders extends ReaderChange {
 
 // g[impl secret.new-readers]
 /**
- * Finds the members that can read a secret in `after`, and could not in `before`. A value is compared with
- * the earlier value in its place, so a member that moves between two groups with a secret of the same name is
- * a new reader. A value in a new place is compared with the readers of its name on all levels. A secret with
- * a new name has no new readers.
+ * Finds the members that can read a secret in `after`, and could not in `before`.
+ * - A secret is compared with the earlier secret of the same name on the same level. So a member that moves
+ *   between two groups with a secret of the same name is a new reader.
+ * - If the name is new on that level, the secret is compared with the earlier readers of that name on all
+ *   levels.
+ * - A secret whose name is new altogether has no new readers.
  */
 export function gainedReaders(before: Payload, after: Payload): readonly GainedReaders[] {
   const earlier = allSecrets(before);
@@ -72,8 +74,8 @@ export function gainedReaders(before: Payload, after: Payload): readonly GainedR
 }
 
 /**
- * The secrets of `after`, without the unchanged ones of single members: their readers change only with the
- * leader and the standbys.
+ * Returns the secrets of `after` whose readers may have changed. It skips the unchanged secrets of single
+ * members, whose readers change only when the leader or the standbys do.
  */
 function withoutSettled(before: Payload, after: Payload): readonly SealedValue[] {
   return [...secretsOf(after), ...unsettledAmong(after.members)(levelSecrets(before))(levelSecrets(after))];
@@ -149,8 +151,8 @@ export function refuseUnaskedReaders(
     secrets: [...new Set(unasked.map(({ secret }) => secret.name))],
     members: [...new Set(unasked.flatMap(({ fingerprints }) => fingerprints))],
   };
-  // A secret that opens to all members probably comes from a forgotten --on. That refusal is not a guard, so
-  // that no option can lift it.
+  // If a restricted secret would open to all members, the operator has probably forgotten --on. That gets a
+  // plain refusal instead of a guard, so that `--accept` alone cannot override it.
   const opened = unasked.find(({ secret, opensToAll }) => opensToAll && !namesReaders(edit, secret));
   if (opened === undefined) {
     const doubted = owners.filter(({ fp }) => !chosen.has(fp)).slice(0, doubtsMax);
@@ -166,8 +168,8 @@ export function refuseUnaskedReaders(
 
 // g[impl secret.unasked-readers]
 /**
- * Refuses a new secret that names no readers in a grove with groups. A secret cannot be taken back from a
- * member, so all members get it only on request.
+ * In a grove with groups, refuses a new secret that does not say who may read it. A member that has seen a
+ * secret cannot be made to forget it, so a secret goes to all members only if the operator asks for that.
  */
 export function refuseUnnamedReaders(before: Payload, after: Payload, change: Change): Refused | null {
   if (change.kind !== 'settings' || change.derivedFrom === 'history' || !after.groups?.length) return null;
@@ -184,7 +186,10 @@ export const allSecretNames = memoized(
   (payload: Payload): ReadonlySet<string> => new Set(allSecrets(payload).map(({ name }) => name)),
 );
 
-/** The most doubtful labels that one refusal explains. */
+/**
+ * A refusal can warn that a member's label may not belong to the intended machine. It does so for at most
+ * this many members.
+ */
 const doubtsMax = 3;
 
 function labelDoubt({ fp, label }: Member, origin: LabelOrigin): Wording {
@@ -272,10 +277,11 @@ export function isForAll(payload: Payload, secret: SealedValue): boolean {
 }
 
 /**
- * Makes a function that finds the earlier values with which a secret's readers are compared. A value that has
- * moved, for example to a member's replacement, is recognised by its ciphertext. The readers that a trial
- * names count only for the trial's own values, which carry its number. They do not count for a value that
- * aborts the trial or is set beside it.
+ * Returns a function that finds the earlier values of a secret, whose readers do not count as new. A value
+ * that has moved to another level, for example to the machine that replaced a member, is recognised by its
+ * ciphertext. Values on trial are considered only for a secret from a trial, which has the trial's id as its
+ * `seq`. A value that is set outside the trial, or while aborting it, is not automatically allowed the
+ * trial's readers.
  */
 function earlierValuesAmong(
   earlier: readonly SealedValue[],

@@ -1,6 +1,6 @@
 /**
- * Encrypts the values of secret params and wraps the keys of these values for members. A member's Ed25519 key
- * serves in its Montgomery form, so members need no second key.
+ * Encrypts the values of secret params, and wraps their keys for members. Wrapping uses the member's Ed25519
+ * key, converted to its Montgomery (X25519) form, so members need no second key pair.
  */
 import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { FpInvertBatch } from '@noble/curves/abstract/modular.js';
@@ -41,7 +41,7 @@ export interface KeyPlace {
   readonly secret: string;
 }
 
-/** The private half of the Montgomery form of an Ed25519 seed. */
+/** Derives the X25519 private key from an Ed25519 seed. */
 export function agreementSecret(seed: Uint8Array): Uint8Array {
   return ed25519.utils.toMontgomerySecret(seed);
 }
@@ -113,7 +113,8 @@ function convertKeys(publicKeys: readonly string[]): readonly Uint8Array[] {
   const points = publicKeys.map((publicKey) => {
     assert(publicKeyRefusal(publicKey) === null, 'the keys of members were checked');
     const bytes = decodeHex(publicKey);
-    // The highest bit is the sign of x.
+    // An Ed25519 public key is the y coordinate, with the sign of x in its highest bit. Clear that bit to get
+    // y.
     bytes[31] = (bytes[31] ?? 0) & 0x7f;
     return Fp.fromBytes(bytes);
   });
@@ -145,8 +146,8 @@ export function sealSecretValue(value: string, key: Uint8Array, place: ValuePlac
 }
 
 /**
- * Decrypts a secret's value. Returns null if it was sealed with another key or for another place, or if it
- * was altered.
+ * Decrypts a secret's value. Returns null if it was sealed with another key or for another grove, name or
+ * kind, or if it was altered.
  */
 export function openSecretValue(sealed: string, key: Uint8Array, place: ValuePlace): string | null {
   const bytes = decodeBase64url(sealed);

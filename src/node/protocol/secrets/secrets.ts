@@ -90,8 +90,9 @@ export function readersOf(payload: Pick<Payload, 'secrets' | 'members'>, secret:
 
 // g[impl secret.rows]
 /**
- * The rows for the table of params. Instead of its value a secret has a hash of the sealed value and its
- * keys, which changes whenever opening it may have another result.
+ * Returns the rows for the database's table of params. A secret's row has a hash in place of the value. The
+ * hash covers the ciphertext and the wrapped keys, so it changes whenever decrypting the secret might give
+ * another result.
  */
 export function paramRows(payload: Pick<Payload, 'params' | 'secrets'>): readonly Param[] {
   const secrets = secretsOf(payload);
@@ -116,8 +117,8 @@ const digestsWith = memoized(
 );
 
 /**
- * Returns the digest of a secret that all members share. It is cached by name, because it covers the grove
- * key, which has an entry for each member and seldom changes.
+ * Returns the digest of a secret that all members share. The result is cached, because the digest also covers
+ * the wrapped grove keys of all members, which are slow to hash and seldom change.
  */
 function sharedDigest(secret: Secret, keys: GroveKey): string {
   const [known, text] = [digestsWith(keys).get(secret.name), JSON.stringify(secret)];
@@ -126,7 +127,7 @@ function sharedDigest(secret: Secret, keys: GroveKey): string {
   return digest;
 }
 
-/** Names of secrets that may open to another value than before, or for other members. */
+/** Returns the names of the secrets whose value or readers may differ between the two payloads. */
 export function changedSecrets(
   previous: Pick<Payload, 'params' | 'secrets'> | null,
   next: Pick<Payload, 'params' | 'secrets'>,

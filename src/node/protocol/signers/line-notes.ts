@@ -1,10 +1,13 @@
-/** Warnings about the signers in the line that an operator pastes on a new machine. */
+/**
+ * Warnings about the trusted signers that are named in the install command which an operator pastes on a new
+ * machine.
+ */
 import { reportedSigners, type ShownSigners, shownSigners, signersText } from './reported-signers.ts';
 import type { SignerList } from './signer-list.ts';
 
 /**
- * This warning does not suggest the keys that the leader sees in signatures, because a stolen leader would
- * suggest its own.
+ * This warning deliberately does not suggest the keys that have signed the grove's apps. The suggestion would
+ * come from the leader, and a compromised leader would suggest the attacker's key.
  */
 export const noSignerNote =
   'The grove has signed apps, and this line trusts no signer: name their keys with --signer, unless the machines list them already.';

@@ -59,8 +59,8 @@ export function shownSigners({ serial, keys, count }: ReportedSigners): ShownSig
 }
 
 /**
- * Whether a member's report proves that it refuses this key. A missing list, or the first keys of a long one,
- * prove nothing.
+ * Whether the list of signers that a member has reported proves that the member does not trust this key. A
+ * missing or truncated list proves nothing.
  */
 export function refusesSigner(list: ShownSigners | null, signer: string): boolean {
   if (list === null || list.keys_count > list.keys.length) return false;

@@ -41,8 +41,8 @@ export interface AppSigners extends SignerList {
 }
 
 /**
- * The name of the key from the safe. It is the only name with a meaning: no other key can take this key off a
- * machine's list.
+ * The name that marks the backup signing key, which is kept offline in a safe. It is the only name with a
+ * special meaning: a list that is signed by any other key cannot remove this key from a machine.
  */
 const safeName = 'safe';
 const serialComment = /(?:^|\s)#\s*serial[\s:]*(\d.*)$/i;
@@ -142,7 +142,8 @@ export function replacementProblem(present: SignerList, list: AppSigners, signer
     return `that lacks the key from the safe, ${presentSafe}, under the name ${safeName}`;
   if (safe !== null && !listsKey(present, safe))
     return `that lacks the key from the safe: the machine does not trust the key named ${safeName} yet`;
-  // Neither a repair nor another list with the same number may bring back a key that root has deleted.
+  // Adding a key requires a higher serial number. Otherwise, after root has deleted a key by hand, a repair
+  // or another list with the same number could bring it back.
   const addsKey = list.keys.some(({ fingerprint }) => !listsKey(present, fingerprint));
   return addsKey && list.serial === present.serial
     ? `that adds a key, which needs a higher serial number than ${present.serial}`
