@@ -1,6 +1,7 @@
 /**
- * Received bytes that wait for their reader, in one buffer. A list of pieces would let a peer choose the cost
- * of a byte: each piece is an object, and keeps alive the whole packet that it was cut from.
+ * Received bytes that wait for their reader, in one buffer. With a list of pieces, a peer could waste our
+ * memory by sending tiny pieces: each piece is an object, and keeps alive the whole packet that it was cut
+ * from.
  */
 
 const nothing: Uint8Array = new Uint8Array(0);

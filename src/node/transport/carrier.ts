@@ -12,7 +12,10 @@ export interface WireTarget {
   readonly address: Address;
   /** The listen address the dial leaves from. */
   readonly source: ListenAddress;
-  /** True when any key may answer the dial. This node then does not reveal its listening port. */
+  /**
+   * True when the dial expects no particular fingerprint. The peer may then be a stranger, so this node does
+   * not reveal its listening port.
+   */
   readonly isUnpinned?: boolean;
   /** True if the path to the address may drop long packets. */
   readonly isNarrow?: boolean;
@@ -27,9 +30,15 @@ export interface Carrier {
   readonly name: CarrierName;
   /** Starts to accept connections at the address. Port 0 means any free port. Throws `ListenError`. */
   listen(wanted: ListenAddress): Promise<ListenAddress>;
-  /** Frees an address. Its connections go on if the carrier listens on the same port again. */
+  /**
+   * Stops listening at an address. The connections at that address survive if the carrier listens on the same
+   * port again.
+   */
   release(listening: ListenAddress): Promise<void>;
-  /** The set of registered protocols changed, and applies to all new handshakes. */
+  /**
+   * Called when a protocol has been registered or unregistered. New handshakes must use the new set of
+   * protocols.
+   */
   protocolsChanged(): void;
   /** Begins a handshake with a peer. */
   connect(target: WireTarget): Wire;

@@ -1,7 +1,7 @@
 /**
- * The X.509 envelope of a node's key. TLS under quiche knows no raw public keys, so each side shows a
- * self-signed certificate of which only the Ed25519 key counts: chain, names and dates are never looked at.
- * One fixed template is written, which needs no certificate library.
+ * Wraps a node's key in an X.509 certificate. The TLS library of quiche does not support raw public keys, so
+ * each side presents a self-signed certificate. Only its Ed25519 key matters: chain, names and dates are
+ * never checked. The certificate is built from one fixed template, so no certificate library is needed.
  */
 
 import { createPublicKey, type KeyObject, sign, X509Certificate } from 'node:crypto';

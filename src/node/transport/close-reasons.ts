@@ -9,14 +9,14 @@ const reasonBytesMax = 512;
 export const tlsAlertStart = 0x100;
 const tlsAlertEnd = 0x1ff;
 const notOfferedAlert = 120;
-/** The transport's own refusal of a connection (RFC 9000, section 20.1). */
+/** QUIC's error code `CONNECTION_REFUSED` (RFC 9000, section 20.1). */
 const connectionRefused = 0x2;
 
 const protocolNotOffered = 'the peer does not offer this protocol';
 
 /**
- * The reason that is sent with the close code `ok` when a connection is given up in favour of the other
- * carrier. The dialler compares reasons with this exact text.
+ * When a QUIC connection loses its long packets, it is closed with the code `ok` and this reason. The dialler
+ * looks for this exact text, and then prefers TCP for that address.
  */
 export const longPacketsReason = 'long-packets-dropped';
 
@@ -69,7 +69,7 @@ export function describeTransportError(code: number): string {
   return `QUIC error ${code}: ${transportErrors[code] ?? 'see RFC 9000, section 20.1'}`;
 }
 
-/** Converts the close of an unfinished connection into a dial failure. */
+/** Turns the way in which a connection closed during its handshake into the failure of the dial. */
 export function dialFailureOf(end: LinkClosed): DialFailure {
   if (end.by === 'peer') {
     const name = closeCodeName(end.code ?? closeCodes.ok);

@@ -4,6 +4,9 @@
  *
  * States: handshaking → open → flushing → closing → lingering → gone. A lingering connection has reported its
  * close to the program, and only repeats the close message for a peer that missed it.
+ *
+ * A connection does its work in rounds. A round is one call of `attend`, which delivers received data and
+ * sends waiting packets.
  */
 import type { LinkClosed } from '../ports/transport.ts';
 import { closeCodes } from '../protocol/index.ts';
@@ -36,7 +39,10 @@ export interface ConnectionOptions {
   streamRefused(): void;
   /** Called when an admitted connection has ended, just before the program learns of the end. */
   ended(connection: CarriedConnection): void;
-  /** The connection is closed, and only its close message may still be repeated. */
+  /**
+   * Called when the connection has closed, and is kept only to repeat its close message if the peer missed
+   * it.
+   */
   lingers(connection: CarriedConnection): void;
   /** Called when the connection has released all its resources. */
   gone(connection: CarriedConnection): void;
@@ -46,13 +52,14 @@ type Phase = 'handshaking' | 'open' | 'flushing' | 'closing' | 'lingering' | 'go
 
 const noAnswer = 'no packet came back: the node is off, or behind NAT or a firewall';
 /**
- * Keep-alives are rounded down to one of this many moments per interval. The grid is fine enough that the
- * accepting side's keep-alive is still due well after the dialler's.
+ * The keep-alive interval is divided into this many slots, and the time of each keep-alive is rounded down to
+ * the start of a slot. The slots are short enough that the accepting side's keep-alive is still due well
+ * after the dialler's.
  */
 const keepAliveMomentsPerInterval = 15;
 /**
- * A timer that would fire at least this much too early is set anew, because that costs less than waking an
- * idle node.
+ * When a deadline is postponed by less than this, its running timer is left alone and fires early. Beyond
+ * that the timer is restarted, because that costs less than waking an idle node for nothing.
  */
 const earlyMsMax = 1_000;
 
@@ -62,7 +69,10 @@ export class CarriedConnection implements Connection {
   alpn = '';
   fingerprint = '';
   publicKey = '';
-  /** How the connection closes or closed: set by our close, or when the close is reported. Null before. */
+  /**
+   * Which side closed the connection, and why. It is set when we begin to close, or else when the close is
+   * reported to the program. Null until then.
+   */
   end: LinkClosed | null = null;
   /** When the peer was last heard, in monotonic milliseconds. */
   heardAt: number;
@@ -77,10 +87,15 @@ export class CarriedConnection implements Connection {
   #askedForLife = false;
   #wearBytes = 0;
   #worn: { readonly bytesMax: number; readonly handler: () => void } | null = null;
-  /** True while a round of this connection is running. */
+  /**
+   * True while `attend` is running, that is, while this connection delivers received data and sends packets.
+   */
   #attending = false;
   #givenUp: LinkClosed | null = null;
-  /** Why a round is queued. With `sending`, the round is skipped if the packets have left before it. */
+  /**
+   * The work that the next call of `attend` has to do. `sending` means that the call was queued only to send
+   * packets, so it does nothing if they have been sent in the meantime.
+   */
   #due: 'nothing' | 'sending' | 'everything' = 'nothing';
   #timer: unknown = null;
   #timerAt = 0;
@@ -206,7 +221,10 @@ export class CarriedConnection implements Connection {
     if (!isEndReported) this.#tell(this.end ?? end);
   }
 
-  /** Lets the next round discard the connection. Use this where no handler may be called. */
+  /**
+   * Schedules `discard` for the next call of `attend`. Use this where the connection's handlers must not be
+   * called synchronously.
+   */
   giveUp(end: LinkClosed): void {
     this.#givenUp ??= end;
     this.#wake();
@@ -221,11 +239,12 @@ export class CarriedConnection implements Connection {
 
   // t[impl flow.flush]
   #send(when: 'now' | 'this-turn'): void {
-    // The running round sends the packets when it ends.
+    // If `attend` is running, it will send the packets before it returns.
     if (this.#attending) return;
     if (when === 'now' && this.#wire !== null && this.#phase === 'open') {
       this.#pump(this.#wire);
-      // Set the retransmission timer later, so that the other links send the payload sooner.
+      // Setting a timer takes time, during which other links may be waiting to send the same payload. So over
+      // QUIC, put off setting the retransmission timer.
       if (this.#wire.carrier === 'quic') this.#options.unacknowledged.add(this.#setTimerLater);
       else this.#setTimer();
       return;
@@ -235,8 +254,8 @@ export class CarriedConnection implements Connection {
   }
 
   /**
-   * Runs one round of the connection: checks what has changed, delivers received data, sends packets, and
-   * sets the timer.
+   * Does all the pending work of the connection: checks what has changed, delivers received data, sends
+   * packets, and sets the timer. One such call is a "round".
    */
   attend(): void {
     if (this.#due === 'nothing') return;
@@ -269,7 +288,7 @@ export class CarriedConnection implements Connection {
     this.#setTimer();
   }
 
-  /** Queues a round of this connection for the present turn of the event loop. */
+  /** Schedules a call of `attend` for the current turn of the event loop. */
   #wake(): void {
     this.#due = 'everything';
     this.#options.queue.thisTurn(this);
@@ -315,7 +334,8 @@ export class CarriedConnection implements Connection {
 
   #pump(wire: Wire): void {
     if (this.#due === 'sending') this.#due = 'nothing';
-    // Other connections get their turn first; the remaining data follows in the next one.
+    // If packets remain after this batch, send them in the next turn of the event loop, so that other
+    // connections can send first.
     if (wire.pump(this.#phase === 'handshaking')) this.#wakeAfterReads();
   }
 
@@ -360,8 +380,9 @@ export class CarriedConnection implements Connection {
   }
 
   /**
-   * One timer for the carrier's deadline and ours. A timer that is set for a slightly earlier time stays and
-   * checks again when it fires, because that is cheaper than a new timer for every packet.
+   * Sets one timer for the earliest deadline: the carrier's time-out, the end of the handshake or flush, or
+   * the next keep-alive. If the timer is already set for a slightly earlier time, it is left alone and checks
+   * the deadlines when it fires. That is cheaper than a new timer for every packet.
    */
   #setTimer(): void {
     const wire = this.#wire;

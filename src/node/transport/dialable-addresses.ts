@@ -59,9 +59,10 @@ function ownAddresses(family: 4 | 6, port: number): readonly string[] {
 }
 
 /**
- * Lists the IPv6 privacy addresses, which are not given to peers. They expire within days, and the system
- * lists them first, so a member that was off would remember only expired addresses. The list is empty on a
- * machine without a lasting IPv6 address, which has nothing better to offer.
+ * Lists the IPv6 privacy addresses, so that they can be hidden from peers. They expire within days, and the
+ * system lists them first, so a member that was off for a while would know only expired addresses of this
+ * node. If the machine has no permanent IPv6 address, the list is empty, because the privacy addresses are
+ * then the best that it can offer.
  */
 function temporaryAddresses(): readonly string[] {
   // The columns are the address, the interface, the prefix length, the scope (00 is global) and the flags.
@@ -74,8 +75,9 @@ function temporaryAddresses(): readonly string[] {
 }
 
 /**
- * Sorts interfaces with a default route first: peers get only the first few addresses, and the system lists
- * interfaces in order of creation.
+ * Lists the machine's addresses, beginning with the interfaces that have a default route. The order matters
+ * because peers get only the first few addresses, and the system lists interfaces simply in order of
+ * creation.
  */
 function uplinksFirst() {
   const uplinks = defaultRouteInterfaces();

@@ -1,7 +1,8 @@
 /**
- * Dials other nodes, each with one protocol and one expected fingerprint. QUIC starts first. TCP joins after
- * a moment, or at once where QUIC failed the last time. The first connection wins. Where a path dropped long
- * datagrams, TCP starts first and has half of the dial's time to itself.
+ * Dials other nodes, each with one protocol and one expected fingerprint. A dial races QUIC against TCP, and
+ * the first connection wins. Normally QUIC starts first, and TCP a moment later. If QUIC lost the last race
+ * to that address, both start together. If the path has dropped long datagrams, TCP starts first, and QUIC
+ * only after half of the dial's time-out.
  */
 import type { DialFailure, LinkClosed } from '../ports/transport.ts';
 import { closeCodes, parseAddress, printable } from '../protocol/index.ts';
@@ -29,7 +30,10 @@ interface Route {
 /** One dial over one carrier. */
 interface Attempt {
   readonly carrier: Route;
-  /** An error with a more precise cause than the carrier's, if known. */
+  /**
+   * Why the attempt failed, if the dialler knows more than the connection's close reason says. Otherwise
+   * null.
+   */
   failure: DialFailure | null;
 }
 
@@ -42,8 +46,8 @@ const cancelled: LinkClosed = { by: 'us', code: closeCodes.ok, reason: 'cancelle
 /** When a dial over TCP starts, compared with the one over QUIC. */
 type TcpStart = 'later' | 'together' | 'first';
 /**
- * For how many addresses the dialler remembers that TCP starts first or together with QUIC. Beyond that, the
- * least recently used address is forgotten.
+ * The dialler remembers the addresses at which TCP should start before QUIC or together with it. Beyond this
+ * many addresses, it forgets the least recently used one.
  */
 const tcpAddressesMax = 1_024;
 
@@ -105,8 +109,9 @@ export class Dialler {
       },
       // t[impl carrier.long-datagrams]
       ended: ({ end, carrier }) => {
-        // Behind a proxy no narrow path is noted, because the size of the segments to the proxy says nothing
-        // about the path beyond it.
+        // Record whether the path seems to drop long packets, so that later dials use short TCP segments.
+        // Skip this behind a proxy, because the size of the segments to the proxy says nothing about the path
+        // beyond it.
         if (end !== null && this.#proxied === null) this.narrowPaths.ended(target.address, carrier, end);
         if (end?.reason === longPacketsReason) this.#remember(target.address, 'first');
       },
@@ -299,8 +304,9 @@ class Dial {
 }
 
 /**
- * Whether the answer came from a Grove node, which the other carrier would reach as well. A failed TLS
- * handshake over TCP proves little, because many programs speak TLS, and some networks answer for others.
+ * Whether a failed attempt was answered by a Grove node. Trying the other carrier is then pointless, because
+ * it would reach the same node. A failed TLS handshake over TCP does not count, because many programs speak
+ * TLS, and some networks intercept connections.
  */
 function isAnswer({ name }: Route, { kind }: DialFailure): boolean {
   return kind === 'wrong_fingerprint' || kind === 'refused' || (kind === 'tls' && name === 'quic');

@@ -42,8 +42,8 @@ export interface EndpointOptions {
   /** `http://HOST:PORT`: dials over TCP go through this HTTP proxy, which also looks up their names. */
   readonly proxy?: string | undefined;
   /**
-   * True for an endpoint that serves no protocol: it does not listen on TCP, which needs no socket of its own
-   * to dial.
+   * True for an endpoint that only dials and serves no protocol. It does not listen on TCP, because a TCP
+   * dial needs no listening socket.
    */
   readonly dialsOnly?: boolean;
   readonly limits?: Partial<TransportLimits>;
@@ -53,7 +53,7 @@ export interface EndpointOptions {
 
 export const listenMax = 16;
 
-/** How often the endpoint tries to find a free UDP port whose number is also free on TCP. */
+/** How many times the endpoint tries to find a free UDP port whose number is also free on TCP. */
 const freePortTriesMax = 16;
 
 /**

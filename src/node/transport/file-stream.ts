@@ -2,9 +2,9 @@
  * The second stream of a link, which carries the frames of files. Each frame is preceded by its length, in
  * four bytes big-endian.
  *
- * Only the dialler opens the stream, and begins it with the byte `opening`. The stream can overtake the
- * dialler's hello, so the acceptor recognises it by that byte, and reads no further until the node asks for
- * frames.
+ * Only the dialler opens the stream, and its first byte is `opening`. The stream may arrive before the
+ * dialler's hello. So the accepting side recognises the stream by that byte, and then pauses it until the
+ * node has set a handler for frames.
  */
 
 import type { FileChannel, FileHandler } from '../ports/transport.ts';
@@ -58,7 +58,8 @@ export class FileStream implements FileChannel {
   /** Takes the stream that this end, or the peer, has opened. */
   attach(stream: Stream, opener: 'us' | 'peer'): void {
     this.#stream = stream;
-    // When the whole connection has closed, its reason arrives in the same turn and is used instead.
+    // The stream also ends when the whole connection closes. Wait for a microtask, so that in that case the
+    // link reports the connection's close reason instead of this one.
     const ended = () => queueMicrotask(() => this.#owner.refuse('the stream for files ended'));
     stream.open({
       data: (bytes) => this.#received(bytes),

@@ -30,20 +30,27 @@ export interface LinkSettings {
   readonly renewal: LinkRenewal;
 }
 
-/** The accepting side waits this much longer, so that normally the dialler renews, which then dials. */
+/**
+ * The accepting side's limits for renewing a link are higher by this factor. So it is normally the dialler
+ * that closes the link, and it can then dial again.
+ */
 const inboundRenewalFactor = 1.125;
 /**
- * A link is also renewed after too many received datagrams, even if they deliver no line. Datagrams count for
- * more bytes than the lines in them, so their limit is this many times wider, and has a minimum.
+ * A link is also renewed after it has received too many bytes of datagrams, even if they deliver no line.
+ * Datagrams count for more bytes than the lines in them, so their limit is the link's byte limit times this
+ * factor, and at least `wearBytesMin`.
  */
 const wearFactor = 2;
 const wearBytesMin = 65_536;
 /**
- * Only lines of at least this length count as progress. Hellos are shorter, so a peer cannot stretch a
- * time-out by sending announcements.
+ * The time-out for a slow transfer is extended while bytes keep arriving, but only complete lines of at least
+ * this length count. Hellos are shorter, so a peer cannot extend the time-out by sending hellos.
  */
 const countedLineBytesMin = 1_024;
-/** The longest version that is sent a second time against loss. It fits into one datagram. */
+/**
+ * A `version` line of up to this length fits into one datagram, which is sent twice in case the first copy is
+ * lost.
+ */
 const repeatedLineBytesMax = 1_100;
 const stalledReason = 'transfer-stalled';
 const newline = Uint8Array.of(0x0a);
@@ -170,7 +177,8 @@ export class GroveLink implements Link {
     this.#closing = true;
     this.#closeWith = { code, reason };
     this.#stream.end();
-    // Before the link was opened nobody reads the stream, so the peer's end cannot be waited for.
+    // Normally we wait for the peer to end its side of the stream. Do not wait if it has already done so, or
+    // if `open` was never called, because then nothing reads the stream.
     if (this.#peerEnded || this.#handler === null) this.#finishClose();
     else
       this.#graceTimer = this.#settings.timers.setTimeout(
@@ -232,8 +240,8 @@ export class GroveLink implements Link {
 
   // t[impl link.stalled]
   /**
-   * Closes the link if an unfinished line stops arriving. Otherwise the peer's keep-alives would hold the
-   * connection open for ever. The peer sends the line again over a new link.
+   * Closes the link if the rest of a partly received line stops arriving. Otherwise the peer's keep-alives
+   * would hold the connection open for ever. The peer then sends the line again over a new link.
    */
   #watchArrival(): void {
     this.#stallTimer = null;
@@ -260,13 +268,16 @@ export class GroveLink implements Link {
     this.#closing = true;
     this.#stream.end();
     this.#closeWith = { code: closeCodes.ok, reason: 'the peer finished' };
-    // Waits twice the grace period, because the peer's close reason arrives after the end of its stream and
-    // explains more than a time-out.
+    // Give the peer twice the grace period to close the connection before we close it. The peer's close
+    // reason arrives after the end of its stream, and is more informative than our own would be.
     const { timers, closeGraceMs } = this.#settings;
     this.#graceTimer = timers.setTimeout(() => this.#finishClose(), closeGraceMs * 2);
   }
 
-  /** Ends the wait for the peer of a closing link. Has no effect on other links. */
+  /**
+   * If the link is closing and waits for the peer to end its stream, closes it at once. Otherwise does
+   * nothing.
+   */
   settle(): void {
     if (this.#closing && this.#end === null) this.#finishClose();
   }
@@ -278,8 +289,8 @@ export class GroveLink implements Link {
   }
 
   /**
-   * A reset stream closes the link. If the whole connection closed, its reason arrives in the same turn and
-   * is used instead.
+   * Closes the link because its stream was aborted. That also happens when the whole connection closes. The
+   * microtask lets the link report the connection's close reason in that case.
    */
   #brokeOff(reason: string): void {
     queueMicrotask(() => this.#refuse(`the stream broke off: ${reason}`));
@@ -321,7 +332,7 @@ export class GroveLink implements Link {
 
 /**
  * Writes a line and its newline to the stream. Returns false when more than `bufferedBytesMax` would wait. A
- * line above the default size is not copied, so that all streams share its bytes.
+ * line longer than `lineBytesMax` is not copied, so that all streams that send it share one buffer.
  */
 export function writeLine(stream: Stream, line: Uint8Array, bufferedBytesMax: number): boolean {
   const pieces = line.length > lineBytesMax ? [line, newline] : [Buffer.concat([line, newline])];

@@ -28,11 +28,14 @@ export interface GroveLinksOptions {
   readonly connectionsMaxFor?: (fingerprint: string) => number;
   /** An inbound connection must open its stream within this time after the handshake. */
   readonly firstStreamMs?: number;
-  /** Time for the peer to close its side after our last line. */
+  /**
+   * When we close a link, the peer has this long to end its side of the stream before we close the
+   * connection.
+   */
   readonly closeGraceMs?: number;
   /**
    * A link is closed when no byte of an unfinished line arrives for this long. The default is the idle
-   * time-out, which is how long the network may be down.
+   * time-out, so that a transfer survives any network outage that its connection survives.
    */
   readonly stallMs?: number;
   readonly renewal?: LinkRenewal;

@@ -1,18 +1,18 @@
 /**
- * Limits handshakes in progress. Above a threshold, or above a few from one address, a client has to answer a
- * retry first, which proves its address. Proven addresses have a higher limit, because a whole site may share
- * one address.
+ * Limits the number of handshakes in progress. When there are many in total, or a few from one address, a new
+ * client must first answer a QUIC Retry packet. That proves that its source address is not spoofed. Such
+ * proven addresses have a higher limit, because a whole site may share one address.
  */
 import type { TransportLimits } from './limits.ts';
 
 export type HandshakeAdmission = 'accept' | 'retry';
 
 interface Handshake {
-  /** Frees the handshake's place. Idempotent. */
+  /** Stops counting the handshake against the limits. Idempotent. */
   release(): void;
   readonly group: string;
   readonly proven: boolean;
-  /** Ends the handshake, because another one gets its place. */
+  /** Aborts the handshake to make room for a newer one. */
   readonly evict: () => void;
 }
 
@@ -31,7 +31,10 @@ export class HandshakeLimits {
     return this.#handshakes.size;
   }
 
-  /** True while every unproven address has to answer a retry. */
+  /**
+   * True while so many handshakes are in progress that every new client must first prove its address by
+   * answering a QUIC Retry packet.
+   */
   get retrying(): boolean {
     return this.#handshakes.size >= this.#limits.retryThreshold;
   }
@@ -46,9 +49,9 @@ export class HandshakeLimits {
 
   // t[impl limits.handshakes]
   /**
-   * Reserves a place for a handshake, and returns the function that frees it. When no place is free, the
-   * oldest handshake is dropped. Honest handshakes finish within two round trips, so a flood cannot block
-   * them, whichever protocol they request.
+   * Counts a new handshake against the limits, and returns the function to call when it ends. If a limit is
+   * reached, the oldest handshake is dropped. Honest handshakes finish within two round trips, before they
+   * become the oldest, so a flood cannot block them, whichever protocol they request.
    */
   start(host: string, proven: boolean, evict: () => void): () => void {
     const group = addressGroup(host);

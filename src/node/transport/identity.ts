@@ -66,7 +66,7 @@ export function identityOfKey(key: Buffer): Identity {
   return identityOf(createPrivateKey({ key, format: 'der', type: 'pkcs8' }));
 }
 
-/** A key that lives only as long as the process, for a probe. */
+/** Creates an identity whose key is never stored. It is used to ask an unknown node for its fingerprint. */
 export function createEphemeralIdentity(): Identity {
   return identityOf(generateKeyPairSync('ed25519').privateKey);
 }

@@ -1,7 +1,8 @@
 /**
- * The protocol `bes.introduce/1`, the only one on which a member dials without a pinned key. The server
- * writes one line on a stream of its own, and the client closes. The client opens no stream, so a stranger
- * gets nothing but the handshake.
+ * The protocol `bes.introduce/1`, on which a member shows its version to a member that does not know its key.
+ * It is the only protocol on which a member dials without a pinned key. The server opens a stream and writes
+ * the version as one line, and the client then closes the connection. The client opens no stream, so a
+ * stranger who answers the dial gets nothing but the handshake.
  */
 import type { Introduction, TrustVerdict } from '../ports/transport.ts';
 import {
@@ -46,8 +47,8 @@ export function serveIntroductions(
     alpn: introductionAlpn,
     trust,
     connectionsMax,
-    // Allow one connection per key, so that a site that asks a hub both by name and by address gets only one
-    // copy.
+    // Allow one connection per key, so that a site that asks a hub both by name and by address receives the
+    // version only once.
     connectionsPerFingerprintMax: 1,
     streamsPerConnectionMax: 1,
     accept: (connection) => {

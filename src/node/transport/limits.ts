@@ -4,13 +4,13 @@ import { assert } from '../protocol/index.ts';
 export const transportLimits = {
   /** Idle time-out: a connection without input for this long closes. Always finite, on both sides. */
   idleTimeoutMs: 30_000,
-  /** A connection that heard nothing for this long asks the peer for a sign of life. */
+  /** A connection that has received nothing for this long sends a keep-alive, which the peer must answer. */
   keepAliveMs: 15_000,
-  /** An accepted handshake that is not finished by then is forgotten. */
+  /** An inbound handshake is dropped if it takes longer than this. */
   handshakeTimeoutMs: 5_000,
   /** A dial fails after this long, unless its target has a time-out of its own. */
   dialTimeoutMs: 10_000,
-  /** A QUIC dial that takes longer than this is joined by a TCP dial. */
+  /** If a dial has not connected over QUIC after this long, it also tries TCP. */
   secondCarrierMs: 300,
   /** How long `Connection.close` waits for queued bytes to reach the peer. */
   closeFlushMs: 1_000,
@@ -22,25 +22,28 @@ export const transportLimits = {
    */
   handshakesMax: 512,
   /**
-   * Largest number of handshakes from one address that has not answered a retry. Any further handshake has to
-   * answer one first.
+   * Largest number of handshakes in progress from one address that may be spoofed. A further client at that
+   * address must first prove the address by answering a QUIC Retry packet.
    */
   handshakesPerUnprovenAddressMax: 8,
   /**
-   * Largest number of handshakes from one proven address, which a whole site may share. Beyond it the oldest
-   * is dropped.
+   * Largest number of handshakes in progress from one address that is known not to be spoofed. A whole site
+   * may share such an address. Beyond the limit, its oldest handshake is dropped.
    */
   handshakesPerProvenAddressMax: 128,
-  /** From this many handshakes in progress on, every unproven address has to answer a retry first. */
+  /**
+   * Once this many handshakes are in progress, every new client must first prove its address by answering a
+   * QUIC Retry packet.
+   */
   retryThreshold: 32,
-  /** How long the token of a retry is valid. */
+  /** How long the token in a QUIC Retry packet is valid. */
   retryTokenMs: 10_000,
 
   /** Largest number of inbound connections from one fingerprint, unless the protocol sets its own limit. */
   connectionsPerFingerprintMax: 2,
   /**
-   * When a fingerprint is at its limit of connections, a new one replaces one that has been silent for this
-   * long. A live connection is never silent for so long.
+   * When a key already has as many connections as it may, its new connection replaces an old one that has
+   * been silent for this long. Because of keep-alives, a working connection is never silent for so long.
    */
   silentMs: 20_000,
   /** Largest number of dials in progress at once. */
@@ -63,15 +66,18 @@ export const transportLimits = {
   connectionWindowBytes: 4 * 1_048_576,
   /** Initial receive window of one stream. */
   streamWindowBytes: 1_048_576,
-  /** Largest size of the two windows, which grow for a fast reader. */
+  /**
+   * Receive windows grow for a fast reader. These are the limits for a connection's window and a stream's.
+   */
   connectionWindowBytesMax: 8 * 1_048_576,
   streamWindowBytesMax: 4 * 1_048_576,
 
-  // Datagrams have the smallest size that QUIC allows. A path that drops them lets no handshake through. With
-  // longer ones, a path could pass the handshake and then never deliver a payload.
+  // Use the smallest datagram limit that QUIC allows, which the handshake's own datagrams reach. A path that
+  // drops this size then fails already at the handshake. With a higher limit, a path could let the handshake
+  // through and then never deliver a payload.
   /** Largest number of bytes in the UDP datagrams that we send. */
   datagramBytesMax: 1_200,
-  /** Datagrams a connection sends before others get their turn. */
+  /** How many datagrams a connection may send in a row before other connections get their turn. */
   datagramsPerTurnMax: 32,
   /** Datagrams waiting for the operating system; more are dropped, as a full network would. */
   datagramsQueuedMax: 1_024,

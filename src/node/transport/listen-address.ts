@@ -1,6 +1,6 @@
 /**
- * The addresses an endpoint listens on, the same for every carrier, and which of them a dial leaves from: a
- * peer should see an address that it can dial.
+ * Parses the addresses on which an endpoint listens, which are the same for every carrier. Also chooses one
+ * of them as the source address of a dial, so that the peer sees an address that it can dial back.
  */
 
 import { errorCode } from '../../support/files/index.ts';

@@ -1,6 +1,7 @@
 /**
- * Dials host names. Each dial resolves the name with the system's resolver (`/etc/hosts`, DNS, mDNS) and
- * races the addresses a moment apart. IP addresses are dialled unchanged.
+ * Dials host names. Each dial resolves the name with the system's resolver (`/etc/hosts`, DNS, mDNS) and then
+ * dials its addresses one shortly after the other. The first connection wins. IP addresses are dialled
+ * unchanged.
  */
 
 import { errorCode, lookUpMsMax, lookUpName } from '../../support/files/index.ts';
@@ -37,7 +38,8 @@ const addressesMax = 8;
 const staggerMs = 250;
 
 /**
- * The time-outs of a dial that a person waits for. A time-out that the caller names also bounds the look-up.
+ * Returns the time-outs for a dial by a command, for which a person is waiting. If `ms` is given, it limits
+ * both the dial and the look-up of the host name.
  */
 export function commandTimeouts(ms?: number): Pick<DialTarget, 'timeoutMs' | 'lookUpMs'> {
   return { timeoutMs: ms ?? 5_000, lookUpMs: ms ?? lookUpMsMax };

@@ -1,9 +1,10 @@
 /**
- * Remembers the addresses whose path may drop long packets. TCP dials to them use short segments.
+ * Remembers the addresses whose network path may drop long packets, which we call a narrow path. TCP dials to
+ * those addresses use short segments.
  *
- * On such a path a TCP connection falls silent at the first long line, because keep-alives wait behind it.
- * That looks exactly like an outage, so every connection or dial that ends in silence counts as a sign of a
- * narrow path. A wrong guess costs only some extra headers, for a day at most.
+ * On a narrow path, a TCP connection falls silent at the first long line, because keep-alives wait behind
+ * that line. This looks exactly like an outage, so every connection or dial that ends in silence counts as a
+ * sign of a narrow path. A wrong guess costs only some extra headers, for a day at most.
  */
 import type { DialFailure, LinkClosed } from '../ports/transport.ts';
 import { longPacketsReason } from './close-reasons.ts';
@@ -22,7 +23,7 @@ const keptMs = 24 * 60 * 60_000;
 // t[impl carrier.short-segments]
 export class NarrowPaths {
   readonly #monotonicMs: () => number;
-  /** The latest sign for each address, oldest first. */
+  /** For each address, the latest evidence that its path drops long packets. The oldest entry comes first. */
   readonly #signs = new Map<string, { readonly sign: Sign; readonly atMs: number }>();
 
   constructor(monotonicMs: () => number) {
@@ -33,7 +34,10 @@ export class NarrowPaths {
     return this.#signOf(address) !== undefined;
   }
 
-  /** The narrow paths that are reported to the operator: an outage alone does not explain them. */
+  /**
+   * Lists the paths that are reported to the operator as dropping long packets. Paths that have merely been
+   * silent are left out, because an outage would explain that as well.
+   */
   list(): readonly NarrowPath[] {
     return [...this.#signs.keys()].flatMap((address) => {
       const sign = this.#signOf(address);
@@ -48,8 +52,9 @@ export class NarrowPaths {
   }
 
   /**
-   * Notes a failed dial. A failure other than a time-out shows that the peer or the network was gone, which
-   * explains an earlier silence without a narrow path.
+   * Records a failed dial. A time-out suggests that the path drops long packets. Any other failure shows that
+   * the peer or the network is down. That also explains why an earlier connection fell silent, so the
+   * suspicion from that silence is dropped.
    */
   failed(address: string, { kind }: DialFailure): void {
     if (kind === 'timeout') this.#note(address, 'unanswered');

@@ -1,14 +1,15 @@
 /**
- * Lines that travel deflated. Most lines repeat much of those before them: the grove's id, fingerprints,
- * hashes and field names. So a short line is deflated against the history of its link, which is the end of
- * the short packed lines that went before it in this direction.
+ * Compresses ("packs") the lines of a link with deflate. Most lines repeat much of those before them: the
+ * grove's id, fingerprints, hashes and field names. So a short line is deflated with the link's history as
+ * its dictionary. The history is the most recent bytes of the short packed lines that were sent in the same
+ * direction.
  *
- * What must always hold: both ends have the same history. The stream delivers each byte once and in order, a
- * line that was packed is written or the link ends, and a new link begins with empty histories. No coder
- * outlives a line, because a hub has a thousand links.
+ * Both ends must always have the same history. This holds because the stream delivers each byte once and in
+ * order, a packed line is either written or the link ends, and a new link begins with empty histories. No
+ * zlib state is kept between lines, because a hub has a thousand links.
  *
- * A packed line has a head of three bytes: five set bits, with which no UTF-8 begins, and the length of the
- * body.
+ * A packed line begins with a head of three bytes: five set bits, with which no UTF-8 text begins, followed
+ * by the length of the body.
  */
 import { constants, deflateRawSync, inflateRawSync } from 'node:zlib';
 import { orElse } from '../../support/files/index.ts';
@@ -29,13 +30,13 @@ const windowBits = 13;
 /** The deflate options for short lines. Small tables make the compressor cheap to set up. */
 const shortCoder = { windowBits, memLevel: 5, chunkSize: 1_024 };
 /**
- * The deflate options for long lines, with Huffman coding only. A long line is base64 of sealed bytes, in
+ * The deflate options for long lines, with Huffman coding only. A long line is base64 of encrypted bytes, in
  * which a search for repeats would find nothing.
  */
 const longCoder = { windowBits, strategy: constants.Z_HUFFMAN_ONLY };
 /**
- * A version is deflated separately for this many links, each with its own history. Further links share one
- * body.
+ * When one version is sent over many links, it is deflated separately for this many of them, each with that
+ * link's history as the dictionary. All further links share one result, which uses no dictionary.
  */
 const ownBodiesMax = 16;
 const sentVersions = new WeakMap<Uint8Array, { links: number; body?: Uint8Array }>();
@@ -43,9 +44,9 @@ const sentVersions = new WeakMap<Uint8Array, { links: number; body?: Uint8Array 
 assert(packedBytesMax < 2 ** 24 - headMark, 'the length of a body fits beside the mark');
 
 /**
- * Whether a line is sent deflated. The size of deflated text can reveal a secret to someone who chooses other
- * text beside it, so only message types whose secrets are sealed are packed. A long version stays plain,
- * because all links share its bytes.
+ * Whether a line is sent deflated. An attacker who can put text beside a secret can learn the secret from the
+ * deflated size. So only message types whose secrets are already encrypted are deflated. A long version is
+ * also sent plain, so that all links can share one buffer for it.
  */
 function isPacked(type: string | null, line: Uint8Array): boolean {
   if (type === 'run') return line.length < packedBytesMax;
@@ -57,8 +58,9 @@ export class LinePacker {
   readonly #history = new History();
 
   /**
-   * Returns the packed line, or null if the line is to be sent plain. A packed line must be sent before any
-   * other, because it is already part of the history.
+   * Returns the packed line, or null if the line is to be sent plain. The caller must send a packed line
+   * before any other line, because the compression history already includes it, and the receiver's history
+   * has to stay the same.
    */
   pack(line: Uint8Array): Uint8Array | null {
     const type = peekType(line);
@@ -80,8 +82,9 @@ export class LinePacker {
   }
 
   /**
-   * Deflates a version. A hub sends one version over all its links in one turn, so most links share one body.
-   * That body refers to no history, and is therefore valid on every link.
+   * Deflates a version. A hub sends the same version over all its links in one turn of the event loop. To
+   * save time, all but the first few links share one deflated body. That body uses no link's history as its
+   * dictionary, so every receiver can inflate it.
    */
   #deflateVersion(line: Uint8Array, text: Uint8Array): Uint8Array {
     const sent = sentVersions.getOrInsertComputed(line, () => ({ links: 0 }));
@@ -100,8 +103,8 @@ interface UnpackedLines {
 
 // t[impl link.packed] t[impl link.packed-bounds]
 /**
- * Reads a stream of plain and packed lines. All text passes the splitter, so a packed line has the limits of
- * a plain one too.
+ * Reads a stream of plain and packed lines. Inflated text goes through the same `LineSplitter` as plain text,
+ * so the same length limits apply to both.
  */
 export class LineUnpacker {
   readonly #splitter: LineSplitter;

@@ -24,7 +24,10 @@ interface RegistryOptions {
 interface Entry {
   readonly protocol: ProtocolRegistration;
   readonly connections: Set<CarriedConnection>;
-  /** Counts the rechecks, so that a dial notices one that happened while it was under way. */
+  /**
+   * Counts the calls of `recheck`, so that a dial can notice that the set of trusted keys changed while it
+   * was in progress.
+   */
   rechecks: number;
 }
 
@@ -129,8 +132,9 @@ export class ProtocolRegistry {
   }
 
   /**
-   * Judges a finished dial again if the trust set changed during it. Otherwise the expected fingerprint is
-   * enough.
+   * Whether the peer of a finished dial is still trusted. If the set of trusted keys changed during the dial,
+   * the peer is checked again, and its connection is closed if it is refused. Otherwise it is enough that the
+   * peer has the expected fingerprint.
    */
   stillTrusted(connection: CarriedConnection, rechecksBefore: number): boolean {
     const entry = this.#entries.get(connection.alpn);

@@ -1,6 +1,6 @@
 /**
  * The streams of one connection. The table gives ids to our streams, admits those of the peer, and reads and
- * flushes all of them in each round.
+ * flushes all of them whenever the connection calls `attend`.
  */
 import { closeCodes } from '../protocol/index.ts';
 import { CarriedStream, type StreamOwner } from './stream.ts';
@@ -70,9 +70,7 @@ export class StreamTable {
     queueMicrotask(() => this.#deliver());
   }
 
-  /**
-   * Runs one round for all streams: delivers the data that has arrived, and hands waiting data to the wire.
-   */
+  /** For every stream, delivers the data that has arrived, and hands waiting data to the wire. */
   attend(wire: StreamWire): void {
     // Most packets carry only acknowledgements, and asking whether anything is readable is cheaper than
     // fetching an empty list of streams.

@@ -1,6 +1,6 @@
 /**
- * One stream of a connection. Writes go to the wire at once, and a bounded buffer holds the rest. When the
- * reader pauses, flow control stops the peer.
+ * One stream of a connection. Written bytes are passed to the carrier at once, and a bounded buffer holds
+ * those that it cannot take yet. When the reader pauses, flow control stops the peer.
  */
 import { closeCodes } from '../protocol/index.ts';
 import type { Stream, StreamHandler } from './types.ts';
@@ -12,7 +12,10 @@ export interface StreamOwner {
   wire(): StreamWire | null;
   /** False when data of the peer is to be ignored. */
   reading(): boolean;
-  /** Asks for a round in this turn, to deliver data or to handle a change of the stream. */
+  /**
+   * Asks the connection to call `read` and `flush` in this turn of the event loop, to deliver data or to
+   * handle a change of the stream.
+   */
   wake(): void;
   /**
    * The connection sends its packets before the call returns, or at the end of this turn of the event loop.
@@ -39,8 +42,8 @@ export class CarriedStream implements Stream {
   #paused = false;
   #readOpen: boolean;
   /**
-   * True from reading the end of the peer's data until the handler is told, which waits while the reader is
-   * paused.
+   * True when the end of the peer's data has been read, but the handler's `end` has not been called yet. That
+   * call is put off while the reader is paused.
    */
   #endPending = false;
   #writeOpen: boolean;
@@ -105,7 +108,8 @@ export class CarriedStream implements Stream {
     }
     this.#queue.push(bytes);
     this.#queuedBytes += bytes.length;
-    // An empty queue allows an immediate write, which leaves with the packets of this turn.
+    // If no earlier bytes are waiting, hand these to the carrier at once, so that they are sent in this turn
+    // of the event loop.
     if (this.#queuedBytes === bytes.length) this.#flush(wire);
     this.#owner.sendPackets(when);
     return true;
@@ -162,8 +166,8 @@ export class CarriedStream implements Stream {
   }
 
   /**
-   * Called by the connection in each round. Hands queued bytes to the wire, and notices when the peer has
-   * stopped reading the stream.
+   * Called each time the connection does its pending work. Hands queued bytes to the wire, and notices when
+   * the peer has stopped reading the stream.
    */
   flush(wire: StreamWire): void {
     if (this.#broken !== null) {
@@ -243,8 +247,8 @@ export class CarriedStream implements Stream {
   }
 
   /**
-   * Checks whether the peer still reads the stream. The wire reports a stopped or closed stream only on
-   * request.
+   * Checks whether the peer still reads the stream. This has to be polled, because the carrier sends no event
+   * for a stopped or closed stream.
    */
   #probe(wire: StreamWire): void {
     try {
@@ -255,7 +259,7 @@ export class CarriedStream implements Stream {
   }
 
   /**
-   * Notes that the stream is broken. The handler learns of it in the connection's next round, so that it is
+   * Notes that the stream is broken. The handler is told later, in the next `read` or `flush`, so that it is
    * never called from inside one of its own calls to the stream.
    */
   #break(error: unknown): void {

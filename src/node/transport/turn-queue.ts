@@ -18,8 +18,9 @@ export class TurnQueue<Item extends Attended> {
 
   // t[impl flow.lone-datagram]
   /**
-   * Runs the item's round within this call, unless earlier datagrams wait: an announcement must not overtake
-   * its payload.
+   * Calls the item's `attend` synchronously, unless datagrams that arrived earlier are still waiting to be
+   * handled. In that case the item queues behind them, so that the announcement of a payload is not handled
+   * before the payload itself.
    */
   atOnce(item: Item): void {
     if (this.#afterReads.size > 0) this.afterReads(item);
@@ -27,19 +28,19 @@ export class TurnQueue<Item extends Attended> {
   }
 
   // t[impl flow.same-turn]
-  /** Runs the item's round in a microtask, before the event loop goes on. */
+  /** Calls the item's `attend` in a microtask, before the event loop goes on. */
   thisTurn(item: Item): void {
     if (this.#soon.size === 0) queueMicrotask(() => this.#run(this.#soon));
     this.#soon.add(item);
   }
 
-  /** Runs the item's round after the datagrams that are waiting in the socket have been read. */
+  /** Calls the item's `attend` after the datagrams that are waiting in the socket have been read. */
   afterReads(item: Item): void {
     if (this.#afterReads.size === 0) setImmediate(() => this.#run(this.#afterReads));
     this.#afterReads.add(item);
   }
 
-  /** Runs the rounds of the queued items. An item that is queued meanwhile waits for the next run. */
+  /** Calls `attend` on each queued item. An item that is queued meanwhile waits for the next run. */
   #run(queued: Set<Item>): void {
     const items = [...queued];
     queued.clear();

@@ -53,7 +53,8 @@ export interface DialTarget {
   readonly fingerprint: string | null;
   readonly timeoutMs?: number;
   /**
-   * Replaces `timeoutMs` for the look-up of a name, and for a dial through a proxy, which includes look-ups.
+   * The time-out for the look-up of a host name, in place of `timeoutMs`. It also applies to a whole dial
+   * through a proxy, because the proxy looks up the name during the dial.
    */
   readonly lookUpMs?: number;
 }
@@ -75,7 +76,8 @@ export interface Connection {
   readonly publicKey: string;
   readonly address: string;
   /**
-   * Bytes received since data was last delivered: an unfinished TLS record, or datagrams behind a lost one.
+   * The number of bytes that have arrived but cannot be delivered yet: an unfinished TLS record, or datagrams
+   * that follow a lost one.
    */
   readonly heldBytes: number;
   /** Opens a stream of ours; null when the peer's stream limit is reached or the connection is ending. */
@@ -86,8 +88,8 @@ export interface Connection {
    */
   onStream(handler: (stream: Stream) => void): void;
   /**
-   * Calls the handler once, after all other events. If the connection is already closed, it is called
-   * asynchronously at once.
+   * Calls the handler once, after all other events. If the connection is already closed, the handler is
+   * called in a microtask.
    */
   onClosed(handler: (end: LinkClosed) => void): void;
   /**
@@ -186,8 +188,9 @@ export interface Endpoint {
   /** The HTTP proxy of dials over TCP. */
   readonly proxy?: string | undefined;
   /**
-   * Moves an endpoint with one address to a wildcard that covers it, or back. The port and the open
-   * connections stay. If the move fails, it throws `ListenError` and listens at the old address again.
+   * For an endpoint with a single listen address, switches between listening on loopback and listening on all
+   * interfaces. The port and the open connections stay. If the move fails, it throws `ListenError` and
+   * listens at the old address again.
    */
   moveTo(host: '0.0.0.0' | '[::]' | '127.0.0.1'): Promise<void>;
   register(protocol: ProtocolRegistration): Registration;

@@ -10,13 +10,13 @@ export interface WireEvents {
   /** Reports a sign of life from the peer. `wearBytes` is added to the count for `Connection.onWorn`. */
   heard(wearBytes?: number): void;
   /**
-   * The connection has work to do: before the event loop continues, or after all waiting packets have been
-   * read.
+   * Reports that the connection has work to do. `now` schedules the work before the event loop continues, and
+   * `after-reads` after all waiting packets have been read.
    */
   changed(when: 'now' | 'after-reads'): void;
   /**
-   * A single short packet brought data. Call this only from the socket's handler: it may run a round, and
-   * rounds are not re-entrant.
+   * Reports that a single short packet brought data. Call this only from the socket's handler, because it may
+   * call the connection's `attend` synchronously, which is not re-entrant.
    */
   messageArrived(): void;
 }
@@ -92,7 +92,10 @@ export interface Wire {
   start(events: WireEvents): void;
   /** The trust gate accepted the peer, so its data may be read. */
   admitted(): void;
-  /** Lets the carrier do its housekeeping. Called in each round, after the streams were read. */
+  /**
+   * Lets the carrier do its housekeeping. Called by each `attend` of the connection, after the streams were
+   * read.
+   */
   tidy(): void;
   /** Returns the peer's protocol and key, or null until the handshake is done. */
   peer(): WirePeer | null;

@@ -16,8 +16,8 @@ export class Acknowledgement {
   /** Something besides an acknowledgement has to be sent, such as stream data or a close. */
   #hasWords = false;
   /**
-   * A timer of its own, so that the connection's timer for keep-alives need not be set twice for each
-   * message.
+   * The timer of the delayed acknowledgement. It is separate from the connection's keep-alive timer, which
+   * would otherwise have to be set twice for each message.
    */
   #timer: unknown = null;
   /**

@@ -1,7 +1,8 @@
 /**
- * Makes a UDP socket send from the machine's lasting IPv6 address. A wildcard socket sends from the address
- * that the system prefers, which is a privacy address where there is one. A peer that has dialled the lasting
- * address drops such answers, and so does its firewall. Node has no function to change the preference.
+ * Makes a UDP socket send from the machine's lasting (not temporary) IPv6 address. By default, a socket bound
+ * to `::` sends from a temporary privacy address if the machine has one. A peer that has dialled the lasting
+ * address drops answers from any other address, and so does its firewall. Node has no function to change the
+ * preference.
  */
 import { readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';

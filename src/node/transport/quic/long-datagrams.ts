@@ -1,17 +1,18 @@
 /**
- * Notices a sender that makes no progress although its peer answers.
+ * Detects that the path to a peer drops long datagrams, although short ones still arrive.
  *
  * A tunnel or a router can begin to drop long datagrams after the handshake. Keep-alives are short and still
- * pass, so the connection stays open, while no payload arrives. QUIC cannot adapt, because its datagrams
- * already have the least size that it allows.
+ * pass, so the connection stays open, but no payload arrives. QUIC cannot adapt, because its datagram limit
+ * is already the smallest that it allows.
  *
- * Quiche counts lost bytes, but does not say which datagrams arrived. So from a long datagram on, the lost
- * bytes are compared with the sent ones, period by period. A thin line with a short queue loses over half of
- * them, and a line that is down for a moment loses all in one period. Only a path that drops long datagrams
- * loses nearly all in one period after the other.
+ * Quiche counts lost bytes, but does not say which datagrams arrived. So once a long datagram has been sent,
+ * time is divided into periods, and the bytes lost in each period are compared with the bytes sent. A slow
+ * line with a short queue loses over half of the bytes, and a line that is down for a moment loses all of
+ * them in one period. Only a path that drops long datagrams loses nearly all bytes in consecutive periods.
  *
- * A loss is known when the peer acknowledges a later datagram. So repeated retransmissions begin with a short
- * one, and a period ends only with news of a loss.
+ * QUIC learns of a loss only when the peer acknowledges a later datagram. So after repeated time-outs, a
+ * retransmission begins with a short datagram (a probe), which the peer can acknowledge. A period is judged
+ * only when quiche reports a new loss.
  */
 
 /**
@@ -22,19 +23,21 @@ const shortBytesMax = 500;
 /** The size of a probe datagram, which has room for a header and a few bytes of data. */
 export const probeBytes = 100;
 /**
- * Probes begin at this many time-outs, because fewer are ordinary losses. A probe splits the data into more
- * datagrams, which harms a line that is merely lossy.
+ * After this many retransmission time-outs, a short datagram is sent as a probe. Fewer time-outs come from
+ * ordinary packet loss. Probing earlier would harm a line that is merely lossy, because a probe splits the
+ * data into more datagrams.
  */
 const timeoutsBeforeProbe = 3;
 /**
- * A period is bad when it loses more than this share of its bytes. It never loses all, because pieces of a
- * payload slip through in short datagrams.
+ * A measuring period counts as bad when more than this share of its sent bytes is lost. Even a path that
+ * drops all long datagrams does not lose every byte, because pieces of a payload get through in short
+ * datagrams.
  */
 const lostShareMin = 0.8;
 const badPeriodsMin = 2;
 /**
- * A period without news of a loss ends after this many times its length, unless retransmissions still wait
- * for an answer.
+ * If quiche reports no further loss, a measuring period is abandoned after this many times its normal length,
+ * unless retransmissions are still waiting for an answer.
  */
 const overdueFactor = 3;
 
@@ -53,8 +56,8 @@ export class LongDatagrams {
   readonly #nowMs: () => number;
   #countedLostBytes = 0;
   /**
-   * QUIC time-outs in this period since quiche last reported lost bytes. A keep-alive of the peer is no
-   * answer to a retransmission.
+   * The number of retransmission time-outs in this measuring period since quiche last reported lost bytes. A
+   * keep-alive from the peer does not reset the count, because it does not answer a retransmission.
    */
   #timeouts = 0;
   /**
@@ -63,9 +66,9 @@ export class LongDatagrams {
    */
   #period: Period | null = null;
   /**
-   * The timer fired, and the connection has not tried to send since. It counts as a time-out only if a
-   * datagram follows: quiche's wait is given in whole milliseconds, rounded down, so the timer can fire
-   * before quiche has anything to do.
+   * True if QUIC's timer has fired and the connection has not tried to send since. This counts as a
+   * retransmission time-out only if a datagram is then sent. The timer can fire before quiche has anything to
+   * do, because quiche rounds its delay down to whole milliseconds.
    */
   #hasTimerFired = false;
   areDropped = false;
@@ -106,8 +109,8 @@ export class LongDatagrams {
     const period = this.#period;
     if (period === null) return;
     const nowMs = this.#nowMs();
-    // Asking quiche for its losses is slow. Without a sign of trouble, it is asked only at the end of the
-    // period.
+    // Reading quiche's count of lost bytes is slow. While there are no time-outs or losses, read it only at
+    // the end of the measuring period.
     const isCalm = this.#timeouts === 0 && period.lostBytes === 0 && period.badBefore === 0;
     if (isCalm && nowMs - period.sinceMs < this.#periodMs) return;
     const lostBytes = this.#lostBytes() - this.#countedLostBytes;

@@ -3,7 +3,8 @@
 /** Length of the connection ids we choose. */
 export const connectionIdBytes = 16;
 /**
- * Smallest first datagram of a client. It prevents amplification attacks, because answers are never longer.
+ * The minimum size of a client's first datagram. Our stateless answers are never longer, which prevents
+ * amplification attacks.
  */
 export const initialDatagramBytesMin = 1_200;
 

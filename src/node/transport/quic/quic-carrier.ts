@@ -1,7 +1,8 @@
 /**
  * The QUIC carrier. It has one UDP socket per listen address, which every protocol and every dial shares.
  * Datagrams are routed by their connection id. A datagram with an unknown id may start a handshake, once it
- * has passed version negotiation, the stateless retry and the limits. Until then it costs no memory.
+ * has passed version negotiation, the stateless retry and the limits. Until then, no state is kept for its
+ * sender.
  */
 import { randomBytes } from 'node:crypto';
 import { orElse } from '../../../support/files/index.ts';
@@ -147,7 +148,8 @@ export class QuicCarrier implements Carrier, UdpReceiver {
     header: NativeHeader,
     originalId: Uint8Array | null,
   ): QuicWire {
-    // After a retry the client already uses the id we gave it.
+    // A client that has answered a Retry packet already uses the connection id that we gave it in that
+    // packet.
     const ourId = originalId === null ? randomBytes(connectionIdBytes) : header.dcid;
     const peer = { host: remote.host, port: remote.port };
     const native = quiche.Connection.accept(ourId, originalId, localEnd(socket, remote), peer, config);

@@ -48,7 +48,8 @@ function commonConfig(identity: Identity, limits: TransportLimits): NativeConfig
   config.setMaxRecvUdpPayloadSize(datagramBytesAcceptedMax);
   config.setDisableActiveMigration(true);
   // t[impl flow.congestion]
-  // Use BBR, which goes by the measured rate, because random loss on a mobile line is no sign of congestion.
+  // Use BBR for congestion control. It reacts to the measured delivery rate and not to loss, and random loss
+  // on a mobile line is no sign of congestion.
   config.setCcAlgorithmName('bbr');
   // Datagrams leave when they are made: there is no timer fine enough to pace them.
   config.enablePacing(false);

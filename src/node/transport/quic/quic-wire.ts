@@ -1,4 +1,7 @@
-/** A connection's wire over QUIC: quiche does the work, and datagrams go in and out here. */
+/**
+ * Implements `Wire` for QUIC. Quiche runs the protocol, and this file passes datagrams between quiche and the
+ * UDP socket.
+ */
 import type { LinkClosed } from '../../ports/transport.ts';
 import { errorText, formatHostPort } from '../../protocol/index.ts';
 import { keyOfHandshake } from '../certificate.ts';
@@ -48,13 +51,17 @@ export class QuicWire implements Wire, StreamWire {
   readonly #room: Uint8Array;
   #events: WireEvents | null = null;
   /**
-   * Sending a delayed acknowledgement failed. The next round throws the error, which closes the connection.
+   * An error that occurred while a timer sent a delayed acknowledgement. The next call of `tidy` throws it,
+   * which closes the connection.
    */
   #failure: { readonly error: unknown } | null = null;
   #heardAt: number;
   #isSilent = false;
   #hasStreamData = false;
-  /** The datagram that may be sent a second time. */
+  /**
+   * A copy of a sent datagram, kept so that it can be repeated in case it was lost. `the-next` means that the
+   * next datagram is to be kept.
+   */
   #kept: Buffer | 'the-next' | null = null;
 
   constructor(options: QuicWireOptions) {
@@ -110,25 +117,27 @@ export class QuicWire implements Wire, StreamWire {
     if (this.#events === null || port !== remote.port || socketHost !== remote.socketHost) return;
     try {
       this.#native.recv(datagram, this.#receiveInfo);
-      // A datagram that follows a lost one brings nothing to read yet. It is not counted here, so that it is
-      // acknowledged at once.
+      // Count the datagram towards a delayed acknowledgement if it made data readable, or if an
+      // acknowledgement is already waiting. A datagram that follows a lost one makes nothing readable, so it
+      // is acknowledged at once.
       if (this.#acknowledgement.isWaiting || this.#native.isReadable()) this.#acknowledgement.received();
     } catch {
-      // Quiche has noted the error and is closing the connection. The next round sends the close message and
-      // reads the reason.
+      // Quiche has noted the error and is closing the connection. The connection's next `attend` sends the
+      // close message, and reads from quiche why it closed.
       this.#acknowledgement.hasWords();
     }
     this.#heardAt = timers.monotonicMs();
     this.#long.heard();
-    // Count a datagram that is over half full as held data, because after the handshake only stream data
-    // makes one so long.
+    // `heldBytes` estimates the stream data that has arrived but cannot be read yet. Count only datagrams
+    // that are over half full, because after the handshake only stream data makes them so long.
     if (datagram.length * 2 > limits.datagramBytesMax) this.heldBytes += datagram.length;
-    // Quiche keeps a record of each acknowledgement until the peer confirms it, so a short datagram counts as
-    // a full one.
+    // Report the datagram for `onWorn`, which limits the memory that a connection accumulates. A short
+    // datagram counts as a full one, because quiche keeps a record of each acknowledgement until the peer
+    // confirms it.
     this.#events.heard(Math.max(datagram.length, limits.datagramBytesMax));
     // t[impl flow.lone-datagram]
-    // Handle a lone short datagram at once. A full one is usually followed by more, and they are answered
-    // together.
+    // Handle a single short datagram at once. A full datagram is usually followed by more, so read those
+    // first and acknowledge them all together.
     if (this.#acknowledgement.mayWait && datagram.length < limits.datagramBytesMax)
       this.#events.messageArrived();
     else this.#events.changed('after-reads');
@@ -213,8 +222,8 @@ export class QuicWire implements Wire, StreamWire {
   }
 
   /**
-   * A connection is over at once when the peer has closed it or fallen silent, because that peer does not
-   * wait for our close message.
+   * If the peer has closed the connection or fallen silent, the state is `over` at once. The state `ending`
+   * only serves to repeat our close message, and such a peer is not waiting for one.
    */
   state(): 'alive' | 'ending' | 'over' {
     if (this.#isSilent || this.#native.isClosed()) return 'over';
@@ -291,9 +300,10 @@ export class QuicWire implements Wire, StreamWire {
 
   // t[impl flow.full-datagrams]
   /**
-   * How many bytes to hand to quiche: of long data, only as much as fills whole datagrams. Quiche would send
-   * the rest of its window in a short datagram, whose acknowledgement frees room for another short one. On a
-   * slow line most datagrams would end up short.
+   * Returns how many of `length` bytes to hand to quiche now. If they do not all fit into the send window,
+   * the amount is rounded down to whole datagrams. Otherwise quiche would fill the rest of the window with a
+   * short datagram, whose acknowledgement frees room for only another short one. On a slow line most
+   * datagrams would end up short.
    */
   #lengthToSend(id: number, length: number): number {
     const perDatagram = this.#options.limits.datagramBytesMax - datagramOverheadBytes;
@@ -329,8 +339,8 @@ export class QuicWire implements Wire, StreamWire {
   }
 
   /**
-   * Sends a delayed acknowledgement. The connection needs a round only if other frames were sent too, or
-   * still wait.
+   * Sends a delayed acknowledgement. The connection is woken only if other frames were sent with it or are
+   * still waiting, or if sending failed.
    */
   #acknowledge(): void {
     try {
@@ -343,8 +353,8 @@ export class QuicWire implements Wire, StreamWire {
 
   /** Shutting down a finished direction of the stream is not an error. */
   #shutDown(id: number, side: (typeof quiche.Shutdown)[keyof typeof quiche.Shutdown], code: number): void {
-    // The waiting acknowledgement leaves in a packet of its own: in one packet with the reset, the peer's
-    // quiche would drop the stream and lose the code.
+    // Send a delayed acknowledgement first, in a packet of its own. If it shared a packet with the stream's
+    // reset, the peer's quiche would drop the stream and lose the reset's error code.
     if (this.#acknowledgement.isWaiting) {
       this.#acknowledgement.hasWords();
       this.pump(false);

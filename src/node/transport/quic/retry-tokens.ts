@@ -14,7 +14,7 @@ export type RetryTokens = ReturnType<typeof createRetryTokens>;
 interface TokenSource {
   readonly host: string;
   readonly port: number;
-  /** The connection id our retry told the client to use. */
+  /** The connection id that our Retry packet told the client to use. */
   readonly retryId: Uint8Array;
 }
 

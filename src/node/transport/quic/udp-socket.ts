@@ -1,6 +1,6 @@
 /**
- * A bound UDP socket. Errors after the bind are treated as lost packets; only a dial asks for the reason.
- * IPv4 addresses on a dual-stack socket are reported as IPv4.
+ * A bound UDP socket. A datagram that cannot be sent is treated as lost. Only a dial gets the system's error
+ * code, through `sendReporting`. IPv4 addresses on a dual-stack socket are reported as IPv4.
  */
 
 import { createSocket, type Socket } from 'node:dgram';

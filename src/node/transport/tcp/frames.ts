@@ -13,9 +13,9 @@ export const frameKinds = {
   reset: 3,
   /** The sender has stopped reading the stream. The body is an error code. */
   stop: 4,
-  /** Flow control: the receiver may send this many more bytes on the stream. */
+  /** Flow control: allows the peer to send more bytes on the stream. The body says how many. */
   streamWindow: 5,
-  /** Flow control: the receiver may send this many more bytes on all streams together. */
+  /** Flow control: allows the peer to send more bytes on all streams together. The body says how many. */
   window: 6,
   /** A keep-alive, which the peer answers with `alive`. */
   ask: 7,

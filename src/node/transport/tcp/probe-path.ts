@@ -1,6 +1,7 @@
 /**
  * Tests whether the path to a node drops long packets. A node immediately ends a connection that begins with
- * anything but TLS, so its answer shows that the first packet arrived.
+ * anything but TLS, so the test sends a short or a long run of zeros. If the node ends the connection, the
+ * first packet has arrived.
  */
 import { createConnection } from 'node:net';
 import { parseHostPort } from './proxy-tunnel.ts';

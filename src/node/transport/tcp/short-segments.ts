@@ -8,8 +8,8 @@ import { Socket } from 'node:net';
 import { orElse } from '../../../support/files/index.ts';
 
 /**
- * Every IPv4 path carries packets of 576 bytes (RFC 791). The handshake tells the peer this size, which then
- * keeps to it as well.
+ * Every IPv4 path carries packets of 576 bytes (RFC 791). TCP's handshake announces this segment size, so the
+ * peer keeps to it as well.
  */
 const segmentBytes = 536;
 
@@ -27,8 +27,8 @@ let open: OpenSocket | null | undefined;
 
 // t[impl carrier.short-segments]
 /**
- * Returns an unconnected socket with short segments, or null if the system cannot create one. A dial then
- * uses a plain socket, which reports any lasting error.
+ * Returns an unconnected socket with short segments, or null if the system cannot create one. The dial then
+ * uses an ordinary socket. If the cause affects all sockets, the dial reports it from there.
  */
 export function socketWithShortSegments(family: 4 | 6): Socket | null {
   if (open === undefined) open = load();

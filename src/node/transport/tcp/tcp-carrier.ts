@@ -1,6 +1,7 @@
 /**
  * The TCP carrier: TLS 1.3 for machines without QUIC and networks without UDP, with the same certificates,
- * protocol names and ports. A completed TCP connection proves the client's address, so no retry is needed.
+ * protocol names and ports. A completed TCP connection proves the client's address, so nothing like QUIC's
+ * Retry packet is needed.
  */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, Socket } from 'node:net';

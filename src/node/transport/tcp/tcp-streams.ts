@@ -50,7 +50,10 @@ export class TcpStreams implements StreamWire {
   readonly #localBit: number;
   readonly #streams = new Map<number, StreamState>();
   readonly #readable = new Set<number>();
-  /** By kind of stream: the peer's next id, and the lower ids that it has skipped so far. */
+  /**
+   * For each kind of stream, the next id that the peer is expected to open. `#skipped` has the lower ids that
+   * the peer has left out so far, and may still open.
+   */
   readonly #nextIds = new Map<number, number>();
   readonly #skipped = new Set<number>();
   #receiveWindow = windowBytes;
@@ -200,8 +203,8 @@ export class TcpStreams implements StreamWire {
     const kind = id % idStep;
     const next = this.#nextIds.get(kind) ?? kind;
     if (id < next) return this.#skipped.delete(id) ? this.#add(id) : null;
-    // Allow twice the limit, because streams that the peer regards as finished may still wait here for their
-    // reader.
+    // Allow twice the limit of open streams, because streams that the peer regards as finished still count
+    // here until their data has been read.
     const max = 2 * this.#openMax(id & serverBit, id & unidirectionalBit);
     if (this.#countOpen(kind) >= max || (id - next) / idStep + this.#skipped.size >= max)
       return 'more streams than allowed';

@@ -34,7 +34,9 @@ interface TlsWireOptions {
   gone(): void;
 }
 
-/** The most bytes that may wait in the socket for the system. Beyond that, data waits in its stream. */
+/**
+ * The limit of the socket's write buffer. When it is full, further data waits in the buffer of its stream.
+ */
 const socketBufferedBytesMax = 262_144;
 /**
  * The largest number of control frames, such as resets and answers to `ask`, that may be queued for a peer.
@@ -61,13 +63,19 @@ export class TlsWire implements Wire {
   #end: LinkClosed | null = null;
   #out: Uint8Array[] = [];
   #outBytes = 0;
-  /** Frames without data that were queued since the system had last taken everything. */
+  /**
+   * The number of control frames (frames other than `data`) that were queued since the write buffer was last
+   * empty.
+   */
   #controlFrames = 0;
   #heardAt: number;
   #wroteAt: number;
   /** How many bytes the underlying connection had read when TLS last delivered data. */
   #deliveredBytes = 0;
-  /** Deadline for sending the close message and receiving the peer's. At most the time-out of a handshake. */
+  /**
+   * When a closing connection stops waiting for its close message to leave and for the peer to close its
+   * side. The wait is as long as the time-out of a handshake.
+   */
   #lingersUntil = 0;
 
   constructor(options: TlsWireOptions) {
@@ -107,7 +115,7 @@ export class TlsWire implements Wire {
       this.#peer = peerOf(socket);
       this.#heard();
     });
-    // Ask for a first round, which sets the deadline of the handshake.
+    // Wake the connection, so that it starts the timer for the handshake's deadline.
     events.changed('now');
   }
 
@@ -118,7 +126,8 @@ export class TlsWire implements Wire {
   // t[impl trust.before-bytes]
   admitted(): void {
     const { direction, ownPort = 0 } = this.#options;
-    // Forget the port that the peer dialled from, because it accepts no connections.
+    // Forget the source port of an inbound connection, because the peer does not listen on it. The peer names
+    // its listening port in a `port` frame.
     if (direction === 'inbound') this.#port = 0;
     this.#socket.setMaxSendFragment(recordBytesMax);
     if (ownPort > 0) this.#write(frame(frameKinds.port, 0, ownPort));
@@ -216,7 +225,8 @@ export class TlsWire implements Wire {
     this.#out.push(bytes);
     this.#outBytes += bytes.length;
     if (this.#controlFrames <= controlFramesMax) return;
-    // No close message: it would wait behind the frames that the peer does not read.
+    // The peer has left too many control frames unread. Drop the connection without a close message, which
+    // would only wait behind those frames.
     this.#end ??= { by: 'us', code: closeCodes.busy, reason: 'the peer does not read' };
     this.#brokeOff('');
   }
@@ -247,8 +257,9 @@ export class TlsWire implements Wire {
     }
     this.#heard();
     // t[impl idle.slow-reader]
-    // Send a sign of life unasked. On a slow line the peer's request for one waits behind its data for longer
-    // than its idle time-out.
+    // If we have been receiving for a while without sending anything, send `alive` without waiting for an
+    // `ask`. On a slow line, the peer's `ask` can be stuck behind its own data until the peer's idle time-out
+    // has expired.
     const isMute = this.#heardAt - this.#wroteAt >= this.#options.limits.keepAliveMs;
     if (isMute && this.#out.length === 0) this.#write(frame(frameKinds.alive, 0));
   }
@@ -319,7 +330,10 @@ function peerOf(socket: TLSSocket): WirePeer {
   return { alpn, key: keyOfHandshake(socket.isSessionReused(), socket.getPeerX509Certificate()?.raw) };
 }
 
-/** TLS alerts for our own errors, so that both ends and both carriers report the same reason. */
+/**
+ * Maps errors that our own OpenSSL raises to the numbers of TLS alerts, so that both ends and both carriers
+ * report the same reason.
+ */
 const ownAlerts: { readonly [code: string]: number } = {
   ERR_SSL_NO_SUITABLE_SIGNATURE_ALGORITHM: handshakeFailure,
   ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE: 116,
