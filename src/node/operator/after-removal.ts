@@ -1,6 +1,7 @@
 /**
- * The steps after every revocation, including one by `--replace`. They close the ways by which the machine
- * could come back, or name them to the operator.
+ * The steps that follow every revocation of a member, including one by `--replace`. The revoked machine could
+ * come back with its enrolment token, or with a recovery key that was made while it led. So the token is
+ * withdrawn, and the operator is warned about the recovery key.
  */
 
 import type { Named } from '../../support/text/index.ts';

@@ -54,7 +54,8 @@ export class Body {
 
   /**
    * Queues all bytes, waiting for room as needed, and finishes our side. Returns false if the stream broke
-   * off or took too long. A peer that has not finished its side after another `deadlineMs` is reset.
+   * off or took too long. If the peer has not finished its side after another `deadlineMs`, the stream is
+   * reset.
    */
   async send(bytes: Uint8Array, deadlineMs: number): Promise<boolean> {
     const { timers } = this.#options;

@@ -19,14 +19,14 @@ export type Caller<Node extends ServedNode = ServedNode> = Pick<MethodCall<Node>
   Partial<Pick<MethodCall, 'role' | 'key' | 'keys' | 'enrolment'>>;
 
 /**
- * The fields with which the node's actors settle a command. They arrive as plain JSON, and get the contract's
- * types here.
+ * The fields that the node's actors return when they have carried out a command. The actors return plain
+ * JSON, and this type gives each field the type that it has in the methods' results.
  */
 type Settled = Joined &
   Dismissed &
   MemberListChanged & { readonly withdrawn: boolean; readonly unchanged?: boolean };
 
-/** The named fields of a settled command. */
+/** The chosen fields of the result that the actors return for a command. */
 export type SettledFields<Field extends string> = string extends Field
   ? { readonly [key: string]: Json }
   : Pick<Settled, Field & keyof Settled>;
@@ -84,9 +84,13 @@ export async function change<Field extends string>(
 
 // g[impl leader.copied]
 /**
- * Sends a change for a remote key or a token, on a leader that may be an outdated copy. The change may have
- * to wait while the leader catches up, and catching up suspends that key or ends that token. So the change
- * first expects the copy's version, and is sent again only if the copy turns out not to be outdated.
+ * Sends a change that was requested with a remote operator key or an enrolment token. The leader may have
+ * been started from a copy of its data, which may predate the revocation of that key or token.
+ *
+ * The change may have to wait while the leader catches up with its members. If the copy then turns out to be
+ * outdated, the leader suspends remote keys and ends its tokens, and the waiting change must not be
+ * published. So the first attempt is conditional on the copy's version. If another version came first, the
+ * change is sent again only if the copy was not outdated.
  */
 export async function unlessOutdated<Value>(
   { store, system }: ServedNode,
@@ -96,8 +100,8 @@ export async function unlessOutdated<Value>(
   const copy = store.note(copyNote);
   const isUnproven = copy !== null && (copy.isOutdated || copy.seq === system.membership?.version.seq);
   if (!isUnproven || command.change.kind === 'take-over') return send(command);
-  // If the change expects another version than the copy's, expect the impossible version 0, so that this
-  // first try fails.
+  // If the caller expects a different version from the copy's, make this first attempt fail by expecting
+  // version 0, which never exists.
   const expectSeq = (command.expectSeq ?? copy.seq) === copy.seq ? copy.seq : 0;
   const outcome = await send({ ...command, expectSeq });
   const isOvertaken = !outcome.ok && outcome.reason.details?.current_seq !== undefined;
@@ -107,7 +111,7 @@ export async function unlessOutdated<Value>(
 
 /**
  * Adds the operator's message to a change. A change that already has the message is returned as the same
- * object, because the publisher finds its preview by that object.
+ * object, because the publisher looks up its earlier draft of the change by object identity.
  */
 export function withMessage<Wanted extends Change>(wanted: Wanted, { message = '' }: ChangeOptions): Wanted {
   return message === '' || message === wanted.message ? wanted : { ...wanted, message };
@@ -174,8 +178,8 @@ export function namingTheLeader<Outcome extends Result<unknown, Refusal>>(
 const membersPerTurnMax = 500;
 
 /**
- * Lets links and timers have a turn after work on a long list of members. In a large grove, handling a
- * request and building its answer each take tens of milliseconds.
+ * Yields to the event loop if the list of members is long, so that links and timers are not held up. In a
+ * large grove, handling a request and building its answer each take tens of milliseconds.
  */
 export async function pauseAfter(judged: readonly unknown[]): Promise<void> {
   if (judged.length > membersPerTurnMax) await setTimeout();

@@ -29,7 +29,7 @@ export interface OperatorClient {
   /** The node's fingerprint, proved by the handshake. */
   readonly fingerprint: string;
   readonly address: string;
-  /** The node's release, once a result has named it. */
+  /** The release of Grove that the node runs. Null until a successful answer has reported it. */
   release(): string | null;
   /**
    * Sends one request. If the node answers with an `error`, that is the result's reason. Throws
@@ -51,7 +51,7 @@ export interface OperatorClient {
     onEvent: (event: EventLine) => void,
     options?: { readonly follow?: boolean },
   ): Promise<Result<EventSubscription, Refusal>>;
-  /** Opens the feed of one page. Throws as `request` does. */
+  /** Opens the stream of live updates (the feed) for one inspector page. Throws as `request` does. */
   openFeed(): Promise<Result<LineStream, Refusal>>;
   /** Resolves with the reason when the connection has closed. */
   readonly closed: Promise<OperatorError>;
@@ -60,8 +60,8 @@ export interface OperatorClient {
 
 export interface EventSubscription {
   /**
-   * The subscription delivers the events after this id. A reader that has not received any event yet resumes
-   * from it.
+   * The subscription delivers the events after this id. If the connection is lost before the first event
+   * arrives, the reader can subscribe again from this id.
    */
   readonly since: string;
   /** Resolves after the last event. */
@@ -90,7 +90,8 @@ export interface ConnectOptions {
 }
 
 /**
- * Options to connect to whichever node answers. That is safe only for sealed requests with signed answers.
+ * Options to connect to whichever node answers. That is safe only if the request is encrypted for its real
+ * recipient, and the answer is signed.
  */
 type ConnectToAnyOptions = Omit<ConnectOptions, 'fingerprint'> & { readonly fingerprint: null };
 type Connected = Omit<ConnectOptions, 'fingerprint'>;
@@ -100,8 +101,9 @@ type Connected = Omit<ConnectOptions, 'fingerprint'>;
  */
 const answerTimeoutMsDefault = 90_000;
 /**
- * Most commands begin with one of these methods. They change nothing, so their own answer can tell the node's
- * release.
+ * Before its first request, the client normally pings the node to check that its release is not too old.
+ * These methods, with which most commands begin, need no ping: they change nothing, and their own answers
+ * report the release.
  */
 const firstReads = [
   '/server/ping',
@@ -236,9 +238,9 @@ function clientOn(connection: Connection, options: Connected): OperatorClient {
 
 // i[impl guards.older-node]
 /**
- * Removes a guard that the node does not know from `accept`, so that the request can be repeated. An older
- * node refuses the code of such a guard, although it has nothing to lift. Returns null for any other refusal,
- * such as that of a mistyped code.
+ * An older node refuses a request whose `accept` names a guard that was added in a later release. That node
+ * does not apply the guard anyway, so this returns the parameters without it, and the request can be
+ * repeated. Returns null for any other refusal, such as that of a mistyped guard code.
  */
 function withoutNewerGuard(params: Json, refusedField: Json | undefined): { [key: string]: Json } | null {
   if (!isObject(params) || !Array.isArray(params.accept)) return null;
@@ -280,7 +282,8 @@ async function requestOn(
   request: { readonly method: string; readonly params: unknown },
   options: Sending,
 ): Promise<Uint8Array> {
-  // A join goes on while its payload arrives, which takes minutes on a slow line.
+  // Allow a join more time, because the node answers only when it has received the grove's payload. That
+  // takes minutes on a slow line.
   const slowMs = request.method === '/grove/join' ? longestArrivalMs : 0;
   const deadlineMs = options.answerTimeoutMs ?? answerTimeoutMsDefault + slowMs;
   const timers = options.timers ?? backgroundTimers;
@@ -310,8 +313,9 @@ async function requestOn(
 const streamPollMs = 10;
 
 /**
- * Waits until the connection allows another stream, which it may not after a burst of requests. Nothing has
- * been sent yet, so a failure is never reported as `lost`.
+ * Waits until another stream can be opened, because a burst of requests can reach the node's stream limit.
+ * The request has not been sent yet, so a failure is never reported as `lost`, which would mean that the node
+ * may have carried it out.
  */
 async function laterStream(connection: Connection, deadlineMs: number, options: Sending): Promise<Stream> {
   const { timers = backgroundTimers, signal } = options;

@@ -20,7 +20,10 @@ import { isService, startService, serviceDirectory as systemDirectory } from './
 const nodeFileBytesMax = 65_536;
 
 export const addressFileName = 'oi.address';
-/** This file exists once a node without the option `listen` has been told to join another machine. */
+/**
+ * This file makes a node without the option `listen` listen on all interfaces. It is created, for example,
+ * when the node is told to join another machine.
+ */
 export const listenEverywhereFileName = 'listen-everywhere';
 export const localKeyFileName = 'local.key';
 /** This file holds the address of the inspector's page with its token, while the node serves the page. */
@@ -144,7 +147,8 @@ export function unreadable(
   const code = (cause as NodeJS.ErrnoException).code;
   if (code === 'ENOENT') {
     if (isService(directory)) return `no node is running in ${directory}: ${startService}`;
-    // A user other than root may have meant the service's node, which only root uses by default.
+    // The user may have meant the node of the system service, whose data directory is the default only for
+    // root.
     if (!existsSync(directory) && existsSync(serviceDirectory))
       return `no node is running in ${directory}. The node of this machine has its data in ${serviceDirectory}: for that one, run this with sudo and without --data-dir`;
     return (

@@ -81,8 +81,8 @@ function withoutValue({ value, ...param }: Param): Json {
 }
 
 /**
- * Removes the values from a version's entry. Only the name of its actor is kept, because the other fields
- * identify a key or a session.
+ * Removes the values from a version's entry. Of the version's author (`actor`), only the display name is
+ * kept, because the author's other fields identify a key or a session.
  */
 function withoutValues({ seq, created_at, received_at, actor = null, changes }: Version): Json {
   const by = actor === null ? null : { display: actor.display };

@@ -1,8 +1,9 @@
 /**
- * An upgrade that fails puts back the data that it saved before, and so would take back whatever the node has
- * acknowledged since: a revocation, a withdrawn token, a recovery key. So the upgrade keeps a file in the
- * data directory for as long as it may go back, and the node accepts no change while that file is there. The
- * time in the file is only for the operator: an upgrade that overruns it can still go back.
+ * Refuses changes while an upgrade of Grove can still be rolled back. A failed upgrade restores the data that
+ * it saved beforehand. That would lose whatever the node has acknowledged since, such as a revocation, a
+ * withdrawn token or a recovery key. So the upgrade keeps a file in the data directory for as long as it may
+ * roll back, and the node accepts no change while that file exists. The time in the file is only shown to the
+ * operator: an upgrade that takes longer can still roll back.
  */
 import { existsSync, lstatSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,13 +15,13 @@ import type { Problem } from './served-node.ts';
 const fileName = 'may-go-back';
 const bytesMax = 256;
 
-/** Whether an upgrade has marked this data directory as one that it may still put back. */
+/** Whether an upgrade is in progress that may still restore this data directory to its earlier state. */
 export function mayGoBack(dataDir: string): boolean {
   return existsSync(join(dataDir, fileName));
 }
 
 /**
- * Returns the problem `may-go-back` while an upgrade may still put the node's earlier data back, and null
+ * Returns the problem `may-go-back` while an upgrade may still restore the node's earlier data, and null
  * otherwise.
  */
 export function downgradeWindowProblem({ dataDir }: NodeView): Problem | null {
@@ -38,7 +39,7 @@ export function downgradeWindowProblem({ dataDir }: NodeView): Problem | null {
   return null;
 }
 
-/** Refuses every change while an upgrade may still put the node's earlier data back. */
+/** Refuses every change while an upgrade may still restore the node's earlier data. */
 export function refuseInDowngradeWindow(node: NodeView): Refused | null {
   const problem = downgradeWindowProblem(node);
   return problem && refuse('operation_in_progress', problem.message, { problem_code: problem.code });

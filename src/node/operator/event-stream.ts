@@ -56,8 +56,8 @@ export function streamEvents(
       return wanted.follow;
     }
     const line = eventLine(delivery);
-    // A line that the stream has no room for waits here, and counts as delivered. The next delivery comes
-    // after `pull`.
+    // If the stream has no room, keep the line in `waiting` until the stream drains. Returning false pauses
+    // the subscription until `pull` is called, and the event is not delivered again.
     if (!stream.write(line)) waiting = line;
     return waiting === null;
   });

@@ -17,8 +17,9 @@ export function findMember(node: NodeView, text: string): Result<Named, Refusal>
 
 // i[impl grove.invite-revoked]
 /**
- * Finds a member that was revoked within the last day, whose whole fingerprint no list shows any more. If
- * several revoked members had the same label, it means the one that had it last.
+ * Finds a member that was revoked within the last day. The operator needs this to name it, because no list
+ * shows its whole fingerprint any more. If several revoked members had the same label, the label means the
+ * one that had it last.
  */
 export function findRevoked(node: ServedNode, text: string): Result<Named, Refusal> {
   const revoked = node.memberStates().filter(({ state }) => state === 'revoked');
@@ -32,8 +33,9 @@ function isSameLabel(one: Named, other: Named): boolean {
 }
 
 /**
- * Lists the lower-case labels and the fingerprints of revoked members. The former label of a renamed member
- * is left out, because a file that still has that label would take the member out of its groups.
+ * Lists the lower-case labels and the fingerprints of revoked members. The former label of a member that was
+ * only renamed is left out. If it counted as revoked, applying a params file that still has that label would
+ * take the member out of its groups.
  */
 export async function revokedNames(parts: NodeView): Promise<readonly string[]> {
   const present = new Set(currentPayload(parts)?.members.map(({ fp }) => fp));

@@ -59,7 +59,8 @@ export async function followEvents(first: OperatorClient, following: Following):
     await Promise.race([subscription.ended, connection.closed]);
     signal?.removeEventListener('abort', subscription.close);
     if (!follow || signal?.aborted) break;
-    // A lost connection ends the stream first. Only the connection knows the reason.
+    // When the connection is lost, the event stream ends first and gives no reason. So wait for the
+    // connection's own error.
     line = await afterRestart(following, await connection.closed, () =>
       following.reconnect().then(subscribe),
     );

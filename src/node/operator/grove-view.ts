@@ -53,7 +53,8 @@ export function knownLinks({ system }: View) {
 }
 
 /**
- * The newest report of each member, and members that this node lost. Their times are by the monotonic clock.
+ * The newest report of each member (`known`), and the members to which this node has lost its link (`lost`).
+ * The times in both come from the monotonic clock.
  */
 export function knownReports({ system }: View): Pick<RelayState, 'known' | 'lost'> {
   return relayStateOf(system.supervisor.system) ?? { known: ByFingerprint.of([]), lost: [] };

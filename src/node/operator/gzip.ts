@@ -5,10 +5,13 @@
 import { promisify } from 'node:util';
 import { constants, gunzipSync, gzip, gzipSync } from 'node:zlib';
 
-/** The methods whose answers are long lists, of members for a wait or of hashes for an upload. */
+/**
+ * The methods whose answers are long lists: of members, while a command waits for a rollout, or of hashes, at
+ * the start of an upload.
+ */
 const listingMethods = ['/grove/rollout', '/grove/rollout/change', '/grove/trial', '/grove/sources/begin'];
 /**
- * The methods that carry sealed or packed bytes as base64. Huffman coding alone undoes the growth from
+ * The methods that carry encrypted or compressed bytes as base64. Huffman coding alone undoes the growth from
  * base64, and a search for repeats would find none.
  */
 const bulkMethods = ['/grove/sources/put', '/grove/run/pass'];

@@ -46,8 +46,9 @@ export function cacheKeyOf(heads: readonly VersionHead[]): string {
 
 // i[impl grove.history-cached]
 /**
- * Returns a function for one walk down the history. It gives the entry of the newest version before a number,
- * or null at the end. `entryOf` compares a version with the previous one.
+ * Returns a function for one walk down the history. That function returns the history entry of the newest
+ * version below `beforeSeq`, or null if there is none. `entryOf` builds an entry by comparing a version with
+ * the previous one.
  */
 export function entryReader(
   store: GroveStore,
@@ -65,8 +66,8 @@ export function entryReader(
     if (version === null) return null;
     previous = sharingMembers(versionBefore(version.version.seq), version);
     const entry = entryOf(version, previous);
-    // Do not cache an entry that skipped a damaged version, because its key is made from heads that include
-    // that version.
+    // If a damaged version had to be skipped, do not cache the entry. The cache key names the damaged
+    // version, but the entry was built from another one.
     const isIntact = version.version.seq === heads[0]?.seq && previous?.version.seq === heads[1]?.seq;
     if (isIntact && JSON.stringify(entry).length <= entryCharactersMax)
       entries.set(store, cacheKeyOf(heads), entry);
@@ -98,8 +99,8 @@ export function setAsideEntry(
 }
 
 /**
- * Finds the newest stored version on which a set-aside one can build. It skips the versions of a later
- * leader, which may have lower numbers.
+ * Finds the version with which a set-aside version is compared: the newest stored one that can have preceded
+ * it. Versions of a later leader are skipped, although they may have lower numbers.
  */
 function versionBelow(store: GroveStore, { version }: StoredVersion): StoredVersion | null {
   const before = (beforeSeq: number) => store.history({ limit: 1, beforeSeq })[0] ?? null;

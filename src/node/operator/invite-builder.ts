@@ -20,8 +20,8 @@ import type { PeerStatus, ServedNode } from './served-node.ts';
 
 const ownAddressesMax = 8;
 /**
- * How many members an invite lists before the node's private addresses. More would push those addresses out
- * of the invite.
+ * At most this many members come before this node's own private addresses in an invite. An invite has limited
+ * room, so more members would push those addresses out.
  */
 const earlyMembersMax = 3;
 
@@ -87,8 +87,8 @@ export function canBeDialled({ reached_at, given_at }: Pick<PeerStatus, 'reached
 }
 
 /**
- * Picks up to three addresses of a member: its best IP address, its best one of the other IP version for
- * sites that have only that version, and its name.
+ * Picks up to three addresses of a member: its best IP address, its best address of the other family (IPv4 or
+ * IPv6) for sites that have only that family, and its host name.
  */
 function addressesOf(peer: PeerStatus): readonly string[] {
   const known = [peer.reached_at, peer.given_at, ...peer.addresses].filter(
@@ -104,9 +104,9 @@ function addressesOf(peer: PeerStatus): readonly string[] {
 
 // g[impl enrolment.reachable]
 /**
- * The address that an operator gave the leader for a member that has linked since. It matters for a hub that
- * was invited with `--at` and dialled the leader first, because no dial ever confirms the address of a member
- * that is already linked.
+ * Returns the address that an operator gave the leader for a member, provided that the member has connected
+ * since. This matters for a hub that was invited with `--at` and then dialled the leader itself. A linked
+ * member is not dialled, so no dial ever confirms that the hub can be reached at that address.
  */
 export function givenAddressOf(row: BookRow | undefined): Pick<PeerStatus, 'given_at'> {
   if (row === undefined || row.lastConnectedAt === null) return {};
@@ -119,7 +119,11 @@ const namedWithinMs = 5_000;
 const lookEveryMs = 100;
 
 // g[impl enrolment.reachable]
-/** Resolves when each hub that has just joined has named its own addresses, which takes it two seconds. */
+/**
+ * On the leader, waits until every hub that has just connected has announced its own addresses, so that an
+ * invite can include them. A hub does that after two seconds. The wait ends after `namedWithinMs` at the
+ * latest.
+ */
 export async function hubsNamedAddresses(parts: NodeView): Promise<void> {
   if (parts.system.membership?.role !== 'leader') return;
   const isAwaited = (row: BookRow) =>

@@ -1,7 +1,7 @@
 /**
- * The recovery key that a node makes by itself. Whoever leads a grove without a recovery key can name one,
- * once and for good. So the grove must have its key before a second node can lead. The key waits in the data
- * directory until the operator moves it out.
+ * The recovery key that a leader creates automatically. In a grove without a recovery key, any leader can
+ * choose one, and that choice is permanent. So the key must be created before a second node gets the right to
+ * lead. The key stays in the data directory until the operator moves it out.
  */
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
@@ -40,7 +40,8 @@ export function withRecoveryKey(parts: NodeView, change: Change): Result<Change,
   const path = isNeeded ? pathOf(parts, payload) : null;
   if (path === null) return { ok: true, value: change };
   try {
-    // Reuse the key if an earlier change has made it and was then refused, or still waits.
+    // An earlier change may have created the key file, and then have been refused or still be waiting. Reuse
+    // the key in that case.
     const seed = readSeed(path) ?? createSeed(path);
     return { ok: true, value: { ...change, recoveryKey: signerOfSeed(seed).publicKey } };
   } catch (cause) {
@@ -49,11 +50,14 @@ export function withRecoveryKey(parts: NodeView, change: Change): Result<Change,
   }
 }
 
-/** Notes that an operator has the key, and deletes its file. Idempotent. */
+/**
+ * Records that an operator has saved the recovery key elsewhere, and deletes the key file from the data
+ * directory. Idempotent.
+ */
 export function forgetRecoveryKey(parts: NodeView): void {
   const kept = keptRecoveryKey(parts);
-  // Store the note before deleting the file. After a crash in between, the file alone still raises the
-  // problem.
+  // Record that the key was moved out before deleting the file. If the node crashes in between, the file is
+  // still there, so `status` still reports that the recovery key is on this node.
   parts.store.keepNotes(recoveryKeyPlaceNote.of('out'));
   parts.system.reportFacts();
   if (kept === null) return;
@@ -79,9 +83,10 @@ const auditLinesRead = 1_000;
 
 // g[impl terms.key-place]
 /**
- * Works out where the recovery key is at the node's start, because earlier releases kept no note of that. If
- * this node made the key and no longer has the file, the key was moved out. The exception is a node that was
- * restored from a backup, which lacked the file.
+ * Called at the node's start. Earlier releases did not record where the recovery key is kept, so this works
+ * it out and records it. If this node created the key and no longer has the file, the operator must have
+ * moved it out. That does not hold for a node that was restored from a backup, because backups do not contain
+ * the file.
  */
 export function noteEarlierKeyPlace(
   parts: NodeView,

@@ -22,8 +22,8 @@ interface Sources {
 
 // i[impl keys.legacy]
 /**
- * Records that the caller's key has made `made`, which is the fingerprint of a key or the id of a token. The
- * local key is never revoked, so it needs no record.
+ * Records that the caller's key has authorised another key or created a token. `made` is that key's
+ * fingerprint or that token's id. Nothing is recorded for the local key, which can never be revoked.
  */
 export function noteMade(call: MethodCall, made: string): void {
   const { keys, key = '' } = call;
@@ -77,8 +77,9 @@ export function hasAny({ keys, tokens }: KeyLegacy): boolean {
 }
 
 /**
- * Accepts the legacy of the revoked key whose fingerprint begins with `digits`, and returns that key. Returns
- * null if there is no such key.
+ * The operator has decided to keep the tokens and keys that a revoked key created. Stops reporting them for
+ * the revoked key whose fingerprint begins with `digits`, and returns that key. Returns null if there is no
+ * such key.
  */
 export function dismissLegacy(call: MethodCall, digits: string): Named | null {
   const key = revokedWithLegacy(call).find(({ fingerprint }) => fingerprint.startsWith(digits));

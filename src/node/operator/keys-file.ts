@@ -35,7 +35,8 @@ export function parseKeysFile(bytes: Uint8Array): {
     const line = index + 1;
     const content = text.trim();
     if (content === '' || content.startsWith('#')) continue;
-    // Only the label is unreadable: the fingerprint is ASCII, so the operator keeps access.
+    // In a file with the wrong encoding, only the label is garbled. The fingerprint is ASCII, so report the
+    // problem but still accept the key.
     if (!decoded.ok && content.includes('\ufffd'))
       problems.push({
         line,

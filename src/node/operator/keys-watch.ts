@@ -32,8 +32,8 @@ export class KeysWatch {
   #watched: 'directory' | 'file' | 'absence' = 'directory';
   #otherChanges = 0;
   /**
-   * The file's stamp when a change was last reported. It reveals changes that were missed, because a watcher
-   * that is closed drops its undelivered events.
+   * The file's inode, size and change time when a change was last reported. Closing a watcher drops its
+   * undelivered events, so this is compared after each switch of watchers to find changes that were missed.
    */
   #stamp: string;
   #settling: unknown;
@@ -100,7 +100,8 @@ export class KeysWatch {
     try {
       this.#watcher = watch(this.#options.path, { persistent: false }, widen).on('error', widen);
     } catch {
-      // The file is gone or unreadable. Reading it reports why.
+      // The file is gone or unreadable, so watch the directory again. Any error is reported when the file is
+      // next read.
       this.#watchDirectory();
     }
   }

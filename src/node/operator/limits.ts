@@ -26,7 +26,10 @@ export const operatorLimits = {
 export type OperatorLimits = Readonly<typeof operatorLimits>;
 
 // g[impl capacity.bounds]
-/** The limits in a grove with this capacity: one request can set all that fits into a version. */
+/**
+ * The limits for a grove whose versions may have `capacityBytes`. The size limit of a request, and with it
+ * the deadline, grows so that one request can fill a whole version.
+ */
 export function operatorLimitsOf(capacityBytes = 0, limits = operatorLimits): OperatorLimits {
   const requestBytesMax = Math.max(limits.requestBytesMax, 2 * capacityBytes);
   const requestDeadlineMs = Math.ceil((limits.requestDeadlineMs * requestBytesMax) / limits.requestBytesMax);
@@ -40,7 +43,8 @@ export const keysFileBytesMax = 262_144;
 /** The most bytes that are handed to a stream in one piece. */
 export const writeChunkBytesMax = 16_384;
 /**
- * Entries of one list in a change of params: more than the values of all levels that a payload has room for.
+ * The most entries in one list of a request that changes params. That is more than the number of values that
+ * fit into a payload.
  */
 export const applyChangesMax = scaledBound(8_192, capacityBytesMax);
 /** The most groups that one invite or one token may name. */

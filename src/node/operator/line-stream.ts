@@ -24,7 +24,10 @@ const lineEnd = 10;
 export class LineStream {
   readonly #stream: Stream;
   readonly #unfinished = new ByteQueue();
-  /** Pieces that the stream had no room for. The sender bounds them by watching `bufferedAmount`. */
+  /**
+   * Pieces that the stream had no room for. This list has no limit of its own, so the sender must watch
+   * `bufferedAmount`.
+   */
   readonly #unsent: Uint8Array[] = [];
   #unsentBytes = 0;
   #handler: LineHandler | null = null;

@@ -27,7 +27,10 @@ export interface Entry<Schema extends z.ZodType = z.ZodType, Value = unknown, Pa
    * key that can publish.
    */
   readonly dryRunRole?: OperatorRole;
-  /** Although the method needs more than `read`, it stores nothing that a failed upgrade could take back. */
+  /**
+   * Set for a method that needs a higher role than `read`, but stores nothing. It may be called while an
+   * upgrade can still be rolled back, because the rollback would lose nothing.
+   */
   readonly storesNothing?: true;
   /**
    * Set for a method that takes `limit` and `offset`. It is true if the result itself is the list, and
@@ -81,7 +84,10 @@ export interface ServerParts<Node extends ServedNode = ServedNode> {
 /** Everything that a handler gets for one call: the server's parts, and the caller. */
 export interface MethodCall<Node extends ServedNode = ServedNode> extends ServerParts<Node> {
   readonly actor: RequestActor;
-  /** The role of the caller's key. It suffices for the method; see `refuseBelow` for parts that need more. */
+  /**
+   * The role of the caller's key. It has already been checked against the method's role. A handler uses
+   * `refuseBelow` where a particular request needs a higher one.
+   */
   readonly role: OperatorRole;
   /**
    * Starts the event stream of this connection once the answer has been sent. Returns false if the connection
@@ -92,7 +98,10 @@ export interface MethodCall<Node extends ServedNode = ServedNode> extends Server
   openFeed?(): Promise<MethodOutcome>;
   /** Closes the connections of keys that are no longer authorised, once the answer is out. */
   recheckTrust(): void;
-  /** The fingerprint of the key that asks, whichever actor the request names. Absent for the page. */
+  /**
+   * The fingerprint of the caller's key, even if the request names someone else as its `actor`. Absent for
+   * requests from the node's own web page.
+   */
   readonly key?: string;
 }
 

@@ -1,4 +1,7 @@
-/** Who could lead next: the keys that can still take the grove, and whether a candidate is heard. */
+/**
+ * Finds the keys that could still take over the grove, and checks whether a proposed standby or successor has
+ * ever been heard from.
+ */
 import { delay } from '../../../actors/index.ts';
 import type { GroveStore } from '../ports/index.ts';
 import { type GrantedTermChain, grantedTermChains, leadingRights, payloadView } from '../protocol/index.ts';
@@ -32,8 +35,8 @@ export function leadingKeys(parts: NodeView): readonly LeadingKey[] {
 const grantsBefore = new WeakMap<Payload, readonly GrantedTermChain[]>();
 
 /**
- * Reads the grants of the payloads on which the terms build. They have to come from the history, because
- * earlier releases did not store them when a term ended.
+ * Lists the grants to standbys that were in force when each earlier term ended. They are read from the stored
+ * payloads on which the later terms build, because earlier releases did not store them separately.
  */
 function grantsInHistory(store: GroveStore, payload: Payload): readonly GrantedTermChain[] {
   return grantsBefore.getOrInsertComputed(payload, () =>
@@ -46,8 +49,8 @@ function grantsInHistory(store: GroveStore, payload: Payload): readonly GrantedT
 
 // g[impl terms.heard]
 /**
- * Whether a member was ever heard from. A report or a link shows that. So does an address, unless an operator
- * gave it, because all others come from the links of some member.
+ * Whether a member was ever heard from. A report from it or a link to it proves that. So does a known address
+ * that no operator gave, because such an address can only have been learned from a link to the member.
  */
 export function wasHeard(parts: NodeView, fingerprint: string): boolean {
   if (knownReports(parts).known.get(fingerprint) !== undefined) return true;

@@ -1,4 +1,7 @@
-/** This node's own values of the grove's params, each with the level that it comes from. */
+/**
+ * The values of the grove's params that apply to this node, each with the level (grove, group or member) on
+ * which it is set.
+ */
 import { lastListing } from '../../../actors/index.ts';
 import { isListed, isParamKind, isSealed, isSecretKind, refusalOf, valuesOf } from '../protocol/index.ts';
 import type { Payload, Refusal, Result } from '../protocol/types.ts';
@@ -18,9 +21,9 @@ const keptPayloads = new WeakMap<Payload, Payload>();
 
 // g[impl levels.removal]
 /**
- * The payload that this node's own values are read from; null outside a grove. A removal drops the node's
- * groups and own values, and the grove's values were never meant for it. So a removed node reads the last
- * version that listed it.
+ * The payload from which this node reads the values that apply to it; null outside a grove. A removed node
+ * reads the last version that listed it. Later versions lack its groups and the values set for it, so it
+ * would fall back to the grove-wide values, which were never meant for it.
  */
 export function ownPayload(parts: OwnParts): Payload | null {
   const { system, store, ownFingerprint } = parts;
@@ -31,8 +34,9 @@ export function ownPayload(parts: OwnParts): Payload | null {
 }
 
 /**
- * Builds a stand-in for the last version that listed a removed node, when the history has lost it. The rows
- * that apps follow still have the node's plain values.
+ * Builds a substitute for the last version that listed a removed node, if that version is no longer in the
+ * history. It uses the store's table of params, from which apps read, and which still has the node's values.
+ * Secrets are left out.
  */
 function withStoredValues({ trial: _trial, ...current }: Payload, store: OwnParts['store']): Payload {
   const params = store
@@ -52,7 +56,7 @@ export function ownSources(parts: OwnParts): ReadonlyMap<string, ValueSource> {
   );
 }
 
-/** Lists this node's own values, or just that of the param `only`. */
+/** Lists the value that each param has on this node, or just the value of the param `only`. */
 export function ownParams(node: OwnParts, only?: string): Result<readonly ParamStatus[], Refusal> {
   const payload = ownPayload(node);
   if (payload === null) return refusalOf('no-grove');

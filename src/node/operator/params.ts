@@ -35,8 +35,9 @@ const guardCodeSchema = z.string().refine((code) => Object.hasOwn(guardTable, co
 export const acceptOptions = { accept: z.array(guardCodeSchema).max(64).optional() };
 
 /**
- * The options of every change of a grove. They make it conditional on a version, let it pass guards, allow it
- * to be withdrawn while it waits, and explain it.
+ * The options of every request that changes a grove. `expect_seq` makes the change conditional on the version
+ * in force, `accept` lifts guards, `request_id` allows the change to be withdrawn while it waits, and
+ * `message` explains it in the history.
  */
 export const changeOptions = {
   expect_seq: seqSchema.optional(),

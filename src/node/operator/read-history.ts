@@ -41,8 +41,8 @@ export async function historyOf(
   wanted: HistoryWanted,
 ): Promise<Result<readonly HistoryEntry[], Refusal>> {
   if (currentPayload(node) === null) return refusalOf('no-grove');
-  // Write the pending events first. The newest version's publisher is read from an event that may still wait
-  // in a batch.
+  // Write the buffered events to the store first. The author of each version is read from the event log, and
+  // the newest version's event may not be stored yet.
   node.system.events.flush();
   return { ok: true, value: await readHistory(node, wanted) };
 }
@@ -78,8 +78,8 @@ export async function readHistory(
     // replaced it.
     while (heads.length === 0 && skips?.(below - 1)) below -= 1;
     let entry = entryBefore(below);
-    // If the wanted version is damaged, read the skipped one above it, whose entry then has the changes of
-    // both.
+    // If the version that we skipped down to is damaged, read the skipped version just above it instead. Its
+    // entry then includes the damaged version's changes.
     if (below < from && entry?.seq !== below - 1) entry = entryBefore(below + 1);
     if (entry === null) break;
     entries.push(entry);
@@ -94,7 +94,7 @@ export async function readHistory(
     if (entry !== null) aside.push({ ...entry, set_aside_by: untilSeq, hash });
     if (turns.isOver()) await turns.pause();
   }
-  // One query for all publishers, because each query reads the whole event log.
+  // Look up the authors of all versions in one query, because each query reads the whole event log.
   const seqs = [...entries, ...aside].map(({ seq }) => seq);
   const publisherOf = store.publishers(Math.min(...seqs), Math.max(...seqs));
   const withActor = (entry: Omit<HistoryEntry, 'actor'>) => {
@@ -105,7 +105,10 @@ export async function readHistory(
 }
 
 // g[impl terms.set-aside]
-/** Inserts versions that a new leader's history left out below the version that replaced them. */
+/**
+ * Merges the set-aside versions, which a new leader's history left out, into the list. Each is placed below
+ * the version that replaced it.
+ */
 function withSetAside(
   entries: readonly HistoryEntry[],
   entriesAside: readonly HistoryEntry[],
@@ -148,8 +151,8 @@ function successionChanges(previous: Payload, payload: Payload): SuccessionChang
   const memberOf = (fingerprint: string) => {
     return { fingerprint, label: members.find(({ fp }) => fp === fingerprint)?.label ?? '' };
   };
-  // When the leader changes, the standbys are not listed as changed, because a new leader always grants their
-  // places anew.
+  // When the leader changes, the standbys are not listed as changed, because a new leader always issues their
+  // grants again.
   if (previous.leader_fp !== leader_fp) return { leader: memberOf(leader_fp) };
   const standbys = standbysOf(payload);
   // An empty list of standbys is a decision too: the operator wants no standby.

@@ -25,8 +25,8 @@ const envelopeSchema = z.strictObject({
 export function parseRequest(bytes: Uint8Array, capacityBytes?: number): Result<OperatorRequest, Refusal> {
   const json = parseStrictJson(bytes, limitsOf(capacityBytes));
   if (!json.ok) return refuse('invalid_request', `the request is not strict JSON: ${json.reason.message}`);
-  // The parser's strings are slices of the request's text. Without the copy, a method that remembers one hash
-  // would keep all of that text.
+  // Copy the parsed value, because the parser's strings are slices of the request's text. Otherwise a method
+  // that keeps one short string, such as a hash, would keep the whole text in memory.
   const envelope = envelopeSchema.safeParse(structuredClone(json.value), { error: ownWords });
   if (!envelope.success) return refuseShape(envelope.error, 'the request');
   const { method, actor, user, accept, params } = envelope.data;

@@ -1,4 +1,4 @@
-/** The roles of operators' keys. The contract says which method needs which role. */
+/** The roles of operators' keys. Each method's entry says which role it needs. */
 import { type Refused, refuse } from '../protocol/index.ts';
 
 /** The roles from lowest to highest. Each may do everything that the roles before it may. */
@@ -17,8 +17,8 @@ export function refuseBelow(
   action: string,
   advice = `an admin can change that with \`keys authorise KEY --role ${needed}\``,
 ): Refused | null {
-  // Refuse only the known lower roles, because a caller from before roles existed names none and counts as
-  // `admin`.
+  // Refuse only the roles that are known to be lower. A caller that was written before roles existed passes
+  // no role, and counts as `admin`.
   if (!roles.slice(0, roles.indexOf(needed)).includes(role)) return null;
   const message = `${action} needs the role ${needed}, and this key has the role ${role}: ${advice}`;
   return refuse('unauthorized', message, { role, role_needed: needed });

@@ -1,6 +1,6 @@
 /**
- * Answers one call with its entry: checks the role and the parameters, runs the handler, and cuts a page out
- * of its answer.
+ * Answers one call of a method: checks the role and the parameters against the method's entry, runs the
+ * handler, and returns the requested page of its result.
  */
 import * as z from 'zod';
 import { memoized, printable, refuse } from '../protocol/index.ts';
@@ -36,7 +36,8 @@ export async function runMethod(
     return refuse('unknown_method', `this node has no method ${printable(name, 128)}`);
   const { role, dryRunRole = role, storesNothing, paged } = method;
   const isDryRun = params.dry_run === true;
-  // A method counts as a change unless its entry says otherwise, so that a new one cannot be forgotten.
+  // Changes are refused while an upgrade can still be rolled back. A method above the role `read` counts as a
+  // change unless its entry says otherwise, so that a new method is covered by default.
   const isChange = role !== 'read' && storesNothing !== true && !isDryRun;
   const refusal =
     // i[impl roles.preview]

@@ -29,7 +29,10 @@ export const fingerprintSchema = z
   .superRefine(refusing(fingerprintProblem))
   .transform(plainFingerprint);
 
-/** What an operator calls a member or an operator key that the node knows: see `findByName`. */
+/**
+ * The name by which an operator refers to a known member or operator key: a label, a fingerprint or its
+ * beginning. See `findByName`.
+ */
 export const nameSchema = z.string().max(256);
 
 export const labelSchema = z.string().transform(plainLabel).superRefine(refusing(labelProblem));
@@ -59,7 +62,7 @@ export const hashSchema = z
   .string()
   .regex(/^[0-9a-f]{8,64}$/, 'must be 8 to 64 lowercase hex digits of a hash');
 
-/** The reader's time zone, in which sentences give their times. */
+/** The user's time zone, which is used for the times in messages. */
 export const timeZoneSchema = z
   .string()
   .max(64)

@@ -1,6 +1,6 @@
 /**
- * Tells an operator who reads a secret after a change, by the comparison in `readers-rule.ts`, and which
- * secrets need a new value.
+ * Tells the operator which members can read a secret after a change, and which secrets need a new value.
+ * `readers-rule.ts` compares the readers before and after.
  */
 
 import {
@@ -56,7 +56,8 @@ export function watchReaders(
 // g[impl secret.new-readers]
 /**
  * Describes the members that became readers of secrets with `after`, and those that ceased to be. An empty
- * field is left out. Readers that the `refusal` of a dry run already names get no note.
+ * field is left out. If a dry run has a `refusal` that already names a secret and its new readers, no note
+ * repeats them.
  */
 export function describeReaderChanges(
   before: Payload,
@@ -107,7 +108,7 @@ const namedMax = 10;
 // g[impl secret.readers-named]
 /**
  * Says who can read each secret that the change sets, tries or promotes, in one sentence each. The operator
- * needs that, because a revert or a file may give a secret other readers.
+ * needs that, because a revert or a params file may change who can read a secret.
  */
 export function readerNotes(before: Payload, after: Payload): readonly string[] {
   const secrets = newSecrets(before, after).filter(isSealed);
@@ -161,8 +162,9 @@ function ofRemoved(node: ServedNode, before: Payload, after: Payload): readonly 
 
 // g[impl secret.next-leader]
 /**
- * Lists the exposed secrets for a member that may lead next. Each node has its own record of removals, so
- * that member does not know of those from before it joined.
+ * When a member becomes a standby or the next leader, lists the secrets that revoked members may still know.
+ * Each node keeps its own record of removals, so the next leader cannot warn about members that were revoked
+ * before it joined.
  */
 function forNextLeader(node: ServedNode, change: Change, current: Payload): readonly SecretAdvice[] {
   if (change.kind !== 'hand-over' && !(change.kind === 'standby' && change.add)) return [];
@@ -186,8 +188,8 @@ function exposedInStatus(
 // g[impl secret.former-leaders]
 /**
  * Advises new values for the secrets that a former leader or standby can still read. The payload does not
- * show whether it reads them by name or only through its former role, so only the operator can remove it as a
- * reader.
+ * show whether that member was chosen as a reader, or became one only through its role. So it is not removed
+ * automatically, and the operator has to decide.
  */
 function ofFormerLeaders(change: Change, before: Payload, after: Payload): readonly SecretAdvice[] {
   const nextLeader = change.kind === 'hand-over' ? change.fp : after.leader_fp;

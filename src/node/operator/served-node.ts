@@ -26,8 +26,8 @@ export interface ServedNode extends NodeView {
   hasOnlyDeadLinks(): Promise<boolean>;
   execute: Execute;
   /**
-   * Runs a method's handler. A withdrawal of `requestId` meanwhile also stops a change that the handler has
-   * not executed yet.
+   * Runs a method's handler. If the client withdraws `requestId` while the handler runs, a change that the
+   * handler has not submitted yet is stopped too.
    */
   withdrawable<Outcome extends Result<unknown, Refusal>>(
     requestId: string,
@@ -49,17 +49,17 @@ export type Execute = (
 declare const reviewMark: unique symbol;
 
 /**
- * A change that has been through the review of values and apps. The node cannot make one: only
- * `guardAndSubmit` does.
+ * A change whose values and apps have been checked by the guards of deploying. Only `guardAndSubmit` produces
+ * this type, so the node's own code cannot publish such a change unchecked.
  */
 export type ReviewedChange = Change & { readonly [reviewMark]: true };
 
 // i[impl guards.only-door]
 /**
- * The kinds of change that need no review. A new kind needs one until it is listed here. A removal and a
- * change of leaders answer an emergency, and must never wait for a check of apps. An enrolment has no
- * operator who could accept a guard, so its token is reviewed instead. The others change no member's values
- * or label.
+ * The kinds of change that may be published without the checks of values and apps in `guardAndSubmit`. A new
+ * kind needs those checks until it is listed here. A removal or a change of leaders may be an emergency, and
+ * must never wait for a check of apps. During an enrolment no operator is there to accept a guard, so the
+ * checks run when the token is created. The other kinds change no member's values or label.
  */
 export const unreviewedKinds = [
   'revoke',
@@ -89,8 +89,8 @@ export type GroveCommand =
        */
       readonly expectSeq?: number;
       /**
-       * The version against which the change was reviewed. On top of any other, it is refused with
-       * `needs_review`.
+       * The version that was in force when the guards checked the change. If another one is in force by now,
+       * the change is refused with `needs_review`.
        */
       readonly reviewedSeq?: number;
       /** The codes of the guards to lift. */

@@ -1,8 +1,10 @@
 /**
- * Keeps the leader from revoking the last hub that some members know. Reports carry no addresses, so the
- * leader has to infer what a member knows: a hub is known to the members that hold a version that lists it,
- * and that were running after it had joined. Where the evidence is missing, the member counts as stranded,
- * because a needless refusal is cheaper than a journey to its site.
+ * Keeps the leader from revoking a hub if some members know no other hub. Those members would be stranded:
+ * they could no longer reach the grove.
+ *
+ * Reports carry no addresses, so the leader has to infer which hubs a member knows. A member knows a hub if
+ * it has a version that lists the hub, and was running after the hub had joined. Where the evidence is
+ * missing, the member counts as stranded, because a needless refusal is cheaper than a journey to its site.
  */
 
 import type { Named } from '../../support/text/index.ts';
@@ -136,8 +138,8 @@ function dialledAt({ reached_at, given_at }: KnownPeer): readonly string[] {
 }
 
 /**
- * Whether members find another machine where the hub was. The hub's name can be pointed to a successor at any
- * address.
+ * Whether members will reach another machine at an address that they know for the removed hub. If the hub has
+ * a host name, any successor will do, because the name can be pointed to the successor's address.
  */
 function keepsAnswering(
   hub: KnownPeer,
@@ -160,7 +162,8 @@ function reachesLeader(
   hub: KnownPeer,
 ): boolean {
   if (connected) return true;
-  // A machine that was set up in the leader's own network may have been shipped to its site since.
+  // The member is not connected, and its address is private. It may have been set up in the leader's own
+  // network and then shipped to its site, from where it reaches only the public hub.
   if (isInPublic(hub) && isPrivateAddress(address)) return false;
   return last_connected_at !== null && (wasDialled || behind_nat !== true);
 }
@@ -173,7 +176,8 @@ function knowsHub(
   const isListedBy = (version: number) => version > 0 && isListed(listedBy(version) ?? [], hub.fingerprint);
   if (seq === null || !isListedBy(seq)) return false;
   if (running.includes(state) || isListedBy(seq - 1)) return true;
-  // The member's last version invited the hub, which may have joined only after the member went off.
+  // The hub was first listed in the last version that the member received, so the hub may have joined only
+  // after the member went off. Compare the times to find out.
   const ranUntil = state === 'off' ? since : heard_at;
   return (
     ranUntil !== null &&

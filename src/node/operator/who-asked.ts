@@ -1,4 +1,4 @@
-/** Who asked for something, as answers, event lines and the audit log say it. */
+/** Records the author of a request, and formats it for answers, event lines and the audit log. */
 
 import type { AuditEntry } from '../ports/store.ts';
 import { formatTimestamp } from '../protocol/index.ts';
@@ -29,9 +29,9 @@ export function recordAudit(
 
 // g[impl run.recorded]
 /**
- * The summary of an audit entry as a role may see it. The first line of a stored `run` holds the command's
- * words. Any of them may be a secret, so only admins get that line. An entry that 0.15.0 has written has no
- * second line.
+ * The summary of an audit entry as a role may see it. For a `run`, the first line of the summary is the
+ * command with its arguments. Any of those may be a secret, so only admins get that line. The further lines
+ * describe the run and are shown to every role, but entries written by release 0.15.0 have none.
  */
 export function auditSummaryFor(role: OperatorRole, { method, summary }: AuditEntry): string {
   if (method !== 'run') return summary;

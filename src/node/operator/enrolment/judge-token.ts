@@ -19,20 +19,25 @@ export function stateOfToken({ token, enrolments }: TokenUse, now: number): Toke
 }
 
 // g[impl enrolment.gate]
-/** Whether strangers pass the trust gate because of this token: to enrol, or to be told why they cannot. */
+/**
+ * Whether this token is a reason to accept connections from unknown keys. A valid token is, so that machines
+ * can enrol. So is one that recently expired or was used up, so that machines can be told why they cannot
+ * enrol.
+ */
 export function opensGate(use: TokenUse, now: number): boolean {
   const state = stateOfToken(use, now);
   if (state === 'valid' || state === 'withdrawn') return state === 'valid';
   const { token, enrolments } = use;
   const endedAt = enrolments.length >= token.usesMax ? enrolments.at(-1)?.at : token.expiresAt;
-  // Take the distance in both directions, because an end far in the future means that the clock was set back.
+  // Use the absolute difference, because an end time far in the future means that the clock was set back. The
+  // token must not let unknown keys connect for all that time.
   return Math.abs(now - (parseTimestamp(endedAt ?? '') ?? 0)) < enrolmentLimits.explainMs;
 }
 
 // g[impl enrolment.end] g[impl enrolment.once]
 /**
- * The reason for refusing this machine, or null if it may enrol. A machine whose use of the token was
- * counted, but that was never published, needs no second use.
+ * The reason for refusing this machine, or null if it may enrol. A machine may already have been counted as
+ * one of the token's uses without becoming a member. It may try again even if the token is now used up.
  */
 export function refusalOfToken(use: TokenUse, fingerprint: string, now: number): Refusal | null {
   const earlier = use.enrolments.find((enrolment) => enrolment.fingerprint === fingerprint);
@@ -74,8 +79,8 @@ export const refuseRevoked: Refusal = {
 };
 
 /**
- * Builds the refusal of a machine that has the key of another one. `label` is that of the member with the
- * key, if it has been published.
+ * Builds the refusal of a machine that has the key of another one. `label` is the other machine's label, if
+ * that machine is already a member.
  */
 export function refuseCopy(label: string | undefined): Refusal {
   const other = label === undefined ? 'another machine that enrols' : `the member ${label}`;

@@ -3,13 +3,13 @@ import { membersMax } from '../../protocol/index.ts';
 
 export const enrolmentLimits = {
   /**
-   * How many machines may ask at once. A further connection is closed with `busy`, and its machine asks
-   * again.
+   * How many machines may be connected for enrolment at once. A further connection is closed with `busy`, and
+   * its machine tries again later.
    */
   connectionsMax: 64,
   /**
-   * A key may have two connections, because a machine may ask again before the leader has noticed that its
-   * first one is gone.
+   * A key may have two connections, because a machine may reconnect before the leader has noticed that the
+   * machine's first connection is dead.
    */
   connectionsPerKeyMax: 2,
   /** Bytes of one request: a secret, a host name and a machine id. */
@@ -18,8 +18,9 @@ export const enrolmentLimits = {
   requestDeadlineMs: 5_000,
   answerDeadlineMs: 10_000,
   /**
-   * A connection is closed after this time, so that a stranger cannot hold one of the places. It is longer
-   * than the time that a leader waits after its start.
+   * A connection is closed after this time, so that strangers cannot use up `connectionsMax` by staying
+   * connected. It is longer than the time for which a leader delays publishing after its start, so that a
+   * request can outlast that delay.
    */
   connectionMsMax: 60_000,
   /**
@@ -30,11 +31,11 @@ export const enrolmentLimits = {
   /** How long the leader collects enrolling machines before one publish makes them all members. */
   gatherMs: 500,
   hostCharactersMax: 64,
-  /** Requests that the leader takes from one member in a minute. */
+  /** How many relayed enrolment requests the leader accepts from one member in a minute. */
   passedPerMinuteMax: 240,
   /**
-   * A member waits this long for the leader's answer. That is longer than a leader waits after its start, and
-   * shorter than `connectionMsMax`.
+   * A member that has relayed an enrolment request waits this long for the leader's answer. That is longer
+   * than a leader delays publishing after its start, and shorter than `connectionMsMax`.
    */
   passedAnswerMsMax: 45_000,
   /**
@@ -46,10 +47,11 @@ export const enrolmentLimits = {
   /** A refused machine is listed for this long after its last request. */
   refusedShownMs: 86_400_000,
   /**
-   * How many machines a member reports to the leader in a minute for having asked while no token was valid.
+   * When no token is valid, a member refuses machines that try to enrol through it, and reports them to the
+   * leader. This limits those reports per minute.
    */
   knocksPerMinuteMax: 16,
-  /** How many members a token names beside the leader. */
+  /** A token has the addresses of the leader, and of at most this many members that can relay a request. */
   tokenMembersMax: 3,
 } as const;
 

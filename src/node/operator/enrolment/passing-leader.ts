@@ -1,6 +1,7 @@
 /**
- * The leader's side of enrolments that members pass on: tells its peers how long a token is valid, and
- * answers sealed requests.
+ * The leader's side of enrolments that are relayed by members. The leader sends its linked members an offer,
+ * which says for how much longer any token is valid, so that they know when to relay requests. It also
+ * answers the encrypted requests that they relay.
  */
 import type { EnrolmentLines, EnrolmentPeer } from '../../ports/enrolment-lines.ts';
 import type { Signer } from '../../ports/signer.ts';
@@ -40,7 +41,7 @@ export function takePassedEnrolments(options: LeaderOptions) {
   const { lines, signer, service, reportFault } = options;
   const allowance = allowanceOf(options.elapsedMs, enrolmentLimits.passedPerMinuteMax);
   const knocks = allowanceOf(options.elapsedMs, enrolmentLimits.knocksPerMinuteMax);
-  /** How long the tokens were valid when that time was last sent to the members. */
+  /** The remaining validity of the tokens that was last announced to the members, in milliseconds. */
   let offeredMs = 0;
   let hasTokens = service.hasTokens;
 
@@ -55,7 +56,10 @@ export function takePassedEnrolments(options: LeaderOptions) {
     offeredMs = Math.max(offeredMs, valid_ms);
     for (const peer of members) peer.send({ type: 'enrolment', step: 'offer', valid_ms });
   }
-  /** Tells every linked member how long a token is valid. */
+  /**
+   * Tells every linked member for how much longer any token is valid, and so for how long to relay enrolment
+   * requests.
+   */
   function offer(): void {
     hasTokens = service.hasTokens;
     offeredMs = 0;
@@ -81,8 +85,8 @@ export function takePassedEnrolments(options: LeaderOptions) {
     if (outcome.ok) withdrawSpentOffer();
   }
   /**
-   * Runs `work` after the actors' current step. Greetings and lines arrive inside a step, and the enrolment
-   * service cannot ask the actors before it has ended.
+   * Runs `work` after the actors' current step. The listeners below are called during a step, and the
+   * enrolment service can use the actors only once that step has ended.
    */
   function afterStep(work: () => void | Promise<void>): void {
     Promise.resolve()

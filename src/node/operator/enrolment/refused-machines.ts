@@ -2,9 +2,9 @@
  * The machines that asked the leader to enrol and were refused, so that an operator can invite one that
  * nobody can log in to.
  *
- * Anybody who reaches the port can ask with ever new keys. So machines that showed a token of this leader
- * have a list of their own, from which no stranger can push them out. Nothing is stored: a refused machine
- * asks again within minutes.
+ * Anybody who reaches the port can flood the list by using a new key for each request. So machines that
+ * showed a token of this leader are kept in a separate list, from which strangers cannot push them out. The
+ * lists are only in memory, because a refused machine tries to enrol again within minutes.
  */
 import { formatTimestamp } from '../../protocol/index.ts';
 import type { RefusedMachine } from '../results.ts';
@@ -29,8 +29,8 @@ export class RefusedMachines {
 
   note(asking: Asking, key = this.keyOf(asking.fingerprint)): void {
     const { fingerprint } = asking;
-    // If the machine showed a token before the gate shut, keep that entry, because it tells the operator
-    // more.
+    // A machine that is refused at the handshake (`gate-shut`) cannot show its token. If it showed one in an
+    // earlier request, keep that entry, because it tells the operator more.
     const shown = asking.cause === 'gate-shut' ? this.#withToken.get(fingerprint)?.machine : undefined;
     const machine = shown ?? asking;
     const [list, most] =

@@ -38,7 +38,7 @@ import { enrolmentLimits } from './limits.ts';
 import { RefusedMachines } from './refused-machines.ts';
 import { TokenEnds } from './token-ends.ts';
 
-/** What the enrolment service reads of its node. The simulation has its own. */
+/** The parts of the node that the enrolment service reads. The simulation has its own implementation. */
 export interface EnrolmentControl {
   /** This node's fingerprint. Only the list of refused machines needs it. */
   readonly ownFingerprint?: string;
@@ -64,8 +64,8 @@ export interface EnrolmentServiceOptions {
   readonly store: EnrolmentStore;
   readonly control: EnrolmentControl;
   /**
-   * Calls `done` once, when the change is published or refused. No promise, because the simulation runs
-   * without the event loop.
+   * Calls `done` once, when the change is published or refused. It takes a callback instead of returning a
+   * promise, because the simulation runs without the event loop.
    */
   publish(
     change: Change & { readonly kind: 'enrol' },
@@ -109,7 +109,10 @@ export interface EnrollingMachine {
   /** The public key that has this fingerprint. */
   readonly key?: string | undefined;
   readonly host: string;
-  /** A random id that is the same in every request of one machine. A request need not have it. */
+  /**
+   * A random id that is the same in every request of one machine. It distinguishes machines that were cloned
+   * with the same key. A request need not have it.
+   */
   readonly machineId?: string | undefined;
   /** Where the request came from, as in `RefusedMachine.from`. */
   readonly from?: string | undefined;
@@ -121,7 +124,7 @@ interface Applicant extends EnrollingMachine {
 
 export class EnrolmentService {
   readonly #options: EnrolmentServiceOptions;
-  /** Applicants by the hash of their token, until they are published. */
+  /** The machines that wait to be added to the grove in the next publish, by the hash of their token. */
   readonly #waiting = new Map<string, Applicant[]>();
   readonly #ends: TokenEnds;
   readonly #refused: RefusedMachines;
@@ -139,8 +142,8 @@ export class EnrolmentService {
 
   // g[impl enrolment.gate]
   /**
-   * Whether this key passes the trust gate. A member always passes, because the answer to its first request
-   * may have been lost.
+   * Whether this key may connect to enrol. A member always may, because it repeats its request if the answer
+   * to the first one was lost.
    */
   admits(fingerprint: string): boolean {
     const nowMs = this.#options.now();
@@ -151,7 +154,10 @@ export class EnrolmentService {
     );
   }
 
-  /** Notes a key that the trust gate of this node, or of a member, did not admit. */
+  /**
+   * Adds a machine to the list of refused machines, after this node or a relaying member turned its key away
+   * at the handshake.
+   */
   knocked(fingerprint: string, from: string | null): void {
     const cause = this.#options.wasRevoked(fingerprint) ? 'revoked' : 'gate-shut';
     this.#refused.note({ fingerprint, cause, token: null, groups: [], host: null, from });
@@ -266,7 +272,10 @@ export class EnrolmentService {
     this.#options.store.renameGroup(from, to);
   }
 
-  /** The groups of the tokens that can let machines in, or that have done so and were not withdrawn. */
+  /**
+   * The groups that get members through tokens. A token counts if it is valid, or if it has been used and no
+   * operator has withdrawn it.
+   */
   filledGroups(): readonly string[] {
     const filling = this.list().filter(
       ({ state, used, withdrawn_because }) =>
@@ -281,8 +290,8 @@ export class EnrolmentService {
   }
 
   /**
-   * Makes the machine with this proved key a member if the secret is that of a valid token. A member gets its
-   * invite with any secret. Throws when the store fails.
+   * Makes the machine with this proved key a member if the secret is that of a valid token. A machine that is
+   * already a member gets its invite again, whichever secret it sends. Throws when the store fails.
    */
   enrol(secret: string, machine: EnrollingMachine, answer: Applicant['answer']): void {
     const { store, now } = this.#options;
@@ -300,7 +309,8 @@ export class EnrolmentService {
 
   /**
    * Judges a request. Returns the token that admits the machine, a refusal, or the `label` of the member that
-   * already has its key. Stores the id of a machine that is not refused.
+   * already has its key. Unless the machine is refused, its id is stored, so that a clone with the same key
+   * can be recognised later.
    */
   #judge(hash: string, machine: EnrollingMachine): TokenResult | { readonly label: string } {
     const { fingerprint, machineId } = machine;
@@ -383,8 +393,9 @@ export class EnrolmentService {
     const actor = { kind: 'token', id, display: `enrolment token ${id}` };
     const change = { kind: 'enrol' as const, newcomers, ...(message === null ? {} : { message }) };
     this.#options.publish(change, actor, (outcome) => {
-      // An earlier change may have made the token's groups conflict, so that nobody was added. Then publish
-      // again with the groups that still fit. Each new try has fewer groups.
+      // A change that was published just before this one may have made the token's groups conflict, so that
+      // no machine was added. In that case, publish again with the groups that still fit. This ends, because
+      // each attempt has fewer groups.
       const fitting = this.#groupsFor(token);
       const isLeftOut = () => applicants.every(({ fingerprint }) => this.#labelOf(fingerprint) === undefined);
       if (outcome.ok && fitting.joined.length < joined.length && isLeftOut())
@@ -398,8 +409,8 @@ export class EnrolmentService {
 
   // g[impl capacity.token]
   /**
-   * Notes the machines that did not fit into a full grove as refused, because no operator sees the answer
-   * that they get.
+   * If the grove had no room for the machines, adds them to the list of refused machines. Otherwise no
+   * operator would learn of it, because only the machines get the answer.
    */
   #noteUnfitting(
     { hash, groups = [] }: StoredToken,
@@ -451,14 +462,15 @@ export class EnrolmentService {
   }
 
   // g[impl enrolment.copy]
-  /** Whether another machine has this key. */
+  /** Whether this machine is a clone: another machine already uses its key. */
   #isCopy(groveId: string, { fingerprint, machineId }: EnrollingMachine): boolean {
     const { store, control } = this.#options;
     const first = store.machineOf(groveId, fingerprint);
     if (first !== null) return first !== machineId;
     if (fingerprint === control.status().own_fp) return true;
-    // A member that was invited by hand never showed an id. If it has a link, the request comes from a copy,
-    // because a linked member has joined and does not ask.
+    // A member that was invited without a token has never sent a machine id to compare with. If that member
+    // has a link, this request must come from a clone, because a member that has joined does not try to
+    // enrol.
     if (machineId === undefined || this.#labelOf(fingerprint) === undefined) return false;
     const peers = control.peers();
     return peers.ok && peers.value.some((peer) => peer.fingerprint === fingerprint && peer.connected);
@@ -490,8 +502,8 @@ export class EnrolmentService {
 
 // g[impl enrolment.reachable]
 /**
- * The nodes that a machine with the token asks: the leader, and the first members of the invite that can be
- * dialled.
+ * The fingerprints of the nodes whose addresses go into a token: the leader, and the first few members of the
+ * invite that can be dialled.
  */
 function askedWithToken({ inviters, leader_fp }: Invite, control: EnrolmentControl): readonly string[] {
   const peers = control.peers();
@@ -505,7 +517,10 @@ function rethrow(error: unknown): never {
 }
 
 // g[impl enrolment.guarded]
-/** Replaces the refusal of a guard, whose advice to `--accept` it is of no use on the joining machine. */
+/**
+ * The answer for an enrolling machine when a guard refuses the publish. The guard's own message advises
+ * `--accept`, which is of no use on that machine.
+ */
 const leaderRefusesChanges = refuse(
   'requirements_invalid',
   'the leader refuses changes at present, so it cannot add this machine: look at `seedling-ctl status` on the leader',
@@ -550,8 +565,9 @@ export interface TokenGroups {
 }
 
 /**
- * Which of a token's groups a new machine joins. The groups may have changed since the token was made.
- * Takes the groups in the token's order, and leaves out each one that does not go with those before it.
+ * Which of a token's groups a new machine joins. The groups may have changed since the token was made. Takes
+ * the groups in the token's order, and leaves out each one that a new member cannot join together with the
+ * earlier ones.
  */
 function fitGroups(payload: Payload, groups: readonly string[]): TokenGroups {
   const joined: string[] = [];

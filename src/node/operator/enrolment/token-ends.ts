@@ -1,8 +1,11 @@
 /**
- * Keeps the end of each token right when the wall clock is stepped. A token that was made since the node's
- * start lasts for its duration, and its date is corrected to follow the clock. For an older token only the
- * date tells how long the node was off. It therefore ends at that date or when its remaining time is over,
- * whichever comes first.
+ * Makes tokens expire at the right time even if the wall clock jumps.
+ *
+ * A token that was created since the node started expires when its duration has passed on the monotonic
+ * clock. If the wall clock jumps, the token's expiry date is adjusted to match.
+ *
+ * For a token from before the start, only the wall clock can tell how long the node was off. Such a token
+ * expires at its expiry date or when its stored remaining time has passed, whichever comes first.
  */
 import type { EnrolmentStore, StoredToken } from '../../ports/enrolment-store.ts';
 import { formatTimestamp, parseTimestamp } from '../../protocol/index.ts';
@@ -15,7 +18,7 @@ export interface TokenEndsOptions {
   now(): number;
   /** Milliseconds of a monotonic clock. */
   elapsedMs(): number;
-  /** Called when the store fails while the ends are being stored from a timer or at the node's stop. */
+  /** Called when storing the tokens' remaining times fails, in a timer or while the node stops. */
   failed(error: unknown): void;
 }
 
@@ -27,11 +30,13 @@ interface Deadline {
 
 const lookEveryMs = 60_000;
 /**
- * How often a token's remaining time is stored. It is seldom, to spare the disk. A crash together with a
- * wrong clock can prolong a token by this much.
+ * How often a token's remaining time is stored. The interval is long, to spare the disk. If the node crashes
+ * and restarts with a wrong clock, a token can stay valid for this much too long.
  */
 const noteEveryMs = 10 * 60_000;
-/** The smallest difference between the two clocks that counts as a step of the wall clock. */
+/**
+ * The wall clock counts as having jumped when it disagrees with the monotonic clock by at least this much.
+ */
 const stepMsMin = 5_000;
 
 // g[impl enrolment.clock]
@@ -45,11 +50,12 @@ export class TokenEnds {
     this.#look(noteEveryMs);
   }
 
-  /** Stores a new token, and starts its time. Throws as `EnrolmentStore.addToken` does. */
+  /** Stores a new token, and starts counting down its validity. Throws as `EnrolmentStore.addToken` does. */
   add(token: Omit<StoredToken, 'withdrawnAt'>): void {
     const { store, now, elapsedMs } = this.#options;
     const leftMs = Math.max(1, Math.ceil((parseTimestamp(token.expiresAt) ?? 0) - now()));
-    // Correct the dates first: a full store deletes tokens by their dates.
+    // Bring the stored expiry dates up to date first, because a store that is full uses them to choose which
+    // tokens to delete.
     this.tokens();
     store.addToken({ ...token, leftMs });
     this.#deadlines.set(token.hash, { atMs: elapsedMs() + leftMs, isOfThisRun: true });
@@ -57,8 +63,8 @@ export class TokenEnds {
   }
 
   /**
-   * Lists all tokens with their corrected ends. If a token has expired, that is stored before the token is
-   * returned.
+   * Lists all tokens with their current remaining time and expiry date, allowing for jumps of the wall clock.
+   * If a token has expired, that is stored before the token is returned.
    */
   tokens(): readonly StoredToken[] {
     return this.#settle(noteEveryMs);

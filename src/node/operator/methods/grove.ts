@@ -106,8 +106,9 @@ export const groveMethods = {
 
 // g[impl dial.told]
 /**
- * Finds the member that an address is for. A node that may have missed versions also accepts an unknown
- * fingerprint, because it may be that of a hub that only those versions list.
+ * Finds the member for which the operator gives an address. A follower without a link to the leader also
+ * accepts an unknown fingerprint. It may have missed versions, and the fingerprint may belong to a hub that
+ * was added in one of them.
  */
 function findPeer({ node }: MethodCall, name: string): Result<{ readonly fingerprint: string }, Refusal> {
   const member = findMember(node, name);

@@ -50,14 +50,15 @@ export const revokeMethods = {
       const keys = found.value;
       const { leader_fp, seq, members } = current.value;
       const stranding = refuseStrandingAll(call.node, keys);
-      // Only the leader recovers as part of a removal. On another node a recovery would take the grove over,
-      // so there the removal is refused with the leader's name.
+      // With `recovery`, the removal also uses the recovery key to end all earlier rights to lead. Do that
+      // only on the leader, because on another node it would take over the grove. There the removal is
+      // refused with the leader's name.
       const mayRecover =
         leader_fp === call.node.ownFingerprint && keys.every(({ fingerprint }) => fingerprint !== leader_fp);
       let { expect_seq } = options;
       let answer: Revoked = { seq, members_count: members.length };
-      // Recover before removing. A wrong recovery key then changes nothing, and no removed key can lead even
-      // for a moment.
+      // Publish the recovery before the removal. If the recovery key is wrong, nothing has changed yet. If it
+      // is right, there is no moment at which a removed key can still lead.
       if (recovery !== undefined && mayRecover) {
         const recovered = await change(call, { kind: 'take-over', recovery }, options, numbered, stranding);
         if (!recovered.ok) return recovered;

@@ -54,8 +54,9 @@ export const successionMethods = {
         ...(althoughRemoved === true ? { althoughRemoved } : {}),
       };
       const before = wantedVersion(call.node);
-      // A takeover always accepts the guard `holding`, because the other members may be unreachable. The
-      // supervisor still listens to those that it reaches.
+      // The guard `holding` refuses changes while a leader waits to hear from its members. A takeover always
+      // lifts it, because the other members may be unreachable. The supervisor still listens to the members
+      // that it can reach.
       const accept = [...(options.accept ?? []), 'holding'];
       const outcome = await change(call, wanted, { ...options, accept }, membershipFields);
       if (!outcome.ok || !before.ok) return outcome;

@@ -1,5 +1,6 @@
 /**
- * Which members a value for the grove or a group reaches, and which keep a value of a narrower level. Pure.
+ * Works out which members get a value that is set on the grove or a group, and which do not, because a value
+ * on a more specific level overrides it. Pure functions.
  */
 
 import { naturalOrder } from '../../../support/text/index.ts';
@@ -19,8 +20,8 @@ export function membersGetting(grove: Assignments, name: string, on: string | un
 }
 
 /**
- * Notes on the members and groups that keep a value of their own, and so do not get the one set at `on`. A
- * member that is exempt from an app has no release, and gets no note.
+ * Returns a note for each member or group whose own value overrides the one set at `on`. An empty value of an
+ * app only exempts members from that app. It is not a release that they keep, so it gets no note.
  */
 export function keptValueNotes(grove: Assignments, name: string, on: string | undefined): readonly string[] {
   const notes = narrowerValues(grove, name, on)
@@ -35,7 +36,10 @@ export function keptValueNotes(grove: Assignments, name: string, on: string | un
   return notes.length <= notesMax ? notes : [...notes.slice(0, notesMax - 1), rest];
 }
 
-/** Adds `keptValueNotes` to the answer to a change of `place`. */
+/**
+ * After a param was changed on some level, adds notes to the answer about the members and groups that
+ * override the new value.
+ */
 export function withKeptValues<Published extends { readonly notes?: readonly string[] }>(
   published: Published,
   grove: Assignments,

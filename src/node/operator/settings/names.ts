@@ -77,7 +77,10 @@ export class Names {
     return refuse('not_found', `no member or group is called "${typed}": ${next}`, { field: 'on' });
   }
 
-  /** Resolves the `on` of each place to a group's name or a member's fingerprint. */
+  /**
+   * Each entry names a param, and in `on` the level on which it is set. Resolves each `on` to a group's name
+   * or a member's fingerprint.
+   */
   places(
     given: readonly { readonly name: string; readonly on?: string | undefined }[],
   ): Result<readonly Place[], Refusal> {
@@ -91,8 +94,9 @@ export class Names {
   }
 
   /**
-   * The named members and the members of the named groups, ascending. They are to try a change, so a label
-   * counts here even if it also begins a fingerprint, as some do among thousands of numbered sites.
+   * Resolves the members and groups that were named for a trial to a sorted list of fingerprints. Here a
+   * label takes precedence over a fingerprint that begins with the same digits, because such clashes do occur
+   * among thousands of numbered sites.
    */
   membersOfLevels(texts: readonly string[]): Result<readonly string[], Refusal> {
     const { labelled } = indexMembers(this.#payload.members);
@@ -108,8 +112,9 @@ export class Names {
 }
 
 /**
- * `exact` has the texts that can mean one member only. A label of hex digits may also begin a fingerprint, so
- * it is only in `labelled`.
+ * Indexes the members by name. `exact` has the fingerprints, and the labels that cannot be mistaken for one.
+ * A label of hex digits may also be the beginning of a fingerprint, so it goes into `labelled` instead. A
+ * label that several members share maps to null.
  */
 const indexMembers = memoized((members: Payload['members']) => {
   const exact = new Map<string, string | null>();

@@ -35,7 +35,8 @@ export function readLevel(
   if (!current.ok) return current;
   const level = new Names(current.value).level(named);
   if (!level.ok) return level;
-  // A node records the version of the last change only for its own values, so other plain values have none.
+  // A node records when a value last changed only for the values that apply to the node itself. For other
+  // values, except secrets, `version_seq` is therefore null.
   const changedAt = new Map(
     own.value.map(({ name, group, member, tried = false, version_seq }) => {
       const on = group ?? member?.fingerprint;
