@@ -11,13 +11,14 @@ import type { AnyOperatorEvent } from './grove-events.ts';
 
 export interface ChildTerms {
   /**
-   * When the child runs. A child with `caught-up` does not run while a healed node still lacks the version
-   * that it had before, or while the store is only a copy in memory.
+   * When the child runs: always, only while the node leads, or only once the node has caught up. A node has
+   * not caught up while it lacks a version that it lost with a damaged database, or while its store is only a
+   * copy in memory.
    */
   readonly lifetime: 'always' | 'caught-up' | 'leading';
   /**
-   * The failures of a vital child count towards the limit at which the node gives up. Any other child is
-   * replaced after a growing pause, however often it fails.
+   * A vital child is replaced at once, and if vital children fail too often, the node stops working. Any
+   * other child is replaced after a growing pause, however often it fails.
    */
   readonly isVital: boolean;
   /** The child's errors may quote a secret, so their messages are not kept. */
@@ -48,8 +49,8 @@ export type ChildRequest = {
   readonly child: string;
   readonly event: EventObject;
   /**
-   * The texts of the supervisor's refusals: `waits` begins the refusal while the node has not caught up, and
-   * `lost` is the refusal if the child fails.
+   * The texts with which the supervisor refuses the request. `waits` begins the message if the child has not
+   * started because the node has not caught up. `lost` is the message if the child fails before it answers.
    */
   readonly words: { readonly waits: string; readonly lost: string };
 };
@@ -62,8 +63,8 @@ type VersionTaken = {
   readonly taken: PayloadApplied | PayloadPublished;
 };
 /**
- * A version has changed this node's values of the params in `names`, or asks the node for a retry. The
- * children hear of it after all other actors.
+ * A new version has changed this node's values of the params in `names`, or asks the node to retry its apps.
+ * The children get this event after all other actors have heard of the version.
  */
 type ValuesChanged = {
   readonly type: 'values.changed';

@@ -1,9 +1,9 @@
 /**
  * How a machine gets rid of a child that may have failed, and what the log learns of the failure.
  *
- * XState keeps a failed child until its parent stops it, so every replacement begins with that stop. The
- * error is logged there, and no transition can forget it. An error can quote its input, so the message of an
- * actor that holds secrets in plain text is left out.
+ * XState keeps a failed child until its parent stops it, so a child is always stopped before it is replaced.
+ * The error is logged as part of stopping, so that no transition can forget to log it. An error message can
+ * quote an actor's input, so it is left out for actors that hold secrets in plain text.
  */
 import type { AnyActorRef, AnyEventObject } from 'xstate';
 import { errorClass, errorText, isError, printable } from '../src/node/protocol/index.ts';
@@ -50,8 +50,8 @@ export function stopChild(enqueue: Queue, parent: AnyActorRef, id: string, optio
 }
 
 /**
- * The failed actors that have been logged. A node that gives up logs the failure at once, but stops the
- * failed child only when it begins again, which must not log it a second time.
+ * The failed actors that have been logged, so that no failure is logged twice. When a failure makes the node
+ * give up, it is logged at once, but the failed child is stopped only later, when the node starts afresh.
  */
 const logged = new WeakSet<AnyActorRef>();
 
@@ -83,9 +83,10 @@ export function actorFailure(actor: string, thrown: unknown, holdsSecrets = fals
 }
 
 /**
- * A stack begins with the message, whose lines may look like frames, and a library may append the error's
- * cause. So only the frames directly behind the message count. If the message was changed after the stack was
- * taken, its end is unknown: return no frames.
+ * Returns the frames of an error's stack, without any text of its message. A stack begins with the message,
+ * whose lines may look like frames, and a library may append the error's cause. So only the frames that
+ * directly follow the message are taken. If the message was changed after the stack was captured, the frames
+ * cannot be located, and none are returned.
  */
 function framesOf(error: Error): readonly string[] {
   const [stack, message] = [String(error.stack), String(error.message)];

@@ -1,4 +1,7 @@
-/** The input and the events of the tree and of the reports. Their logic is in `actors/gossip`. */
+/**
+ * The input and the events of two actors: the broadcast tree, which spreads payloads, and the actor that
+ * relays the members' reports. Their logic is in `actors/gossip`.
+ */
 import type { TreeEvent } from '../src/node/protocol/gossip/tree-state.ts';
 import type {
   RelayEvent,
@@ -15,13 +18,13 @@ export interface TreeInput {
   readonly boot: string;
   readonly announceFirstBytes?: number | undefined;
   readonly membership: Membership | null;
-  /** The process before this one crashed. */
+  /** True if the node's previous process crashed. */
   readonly wasInterrupted?: boolean | undefined;
 }
 
 /**
- * The tree must not request this refused payload for `forMs`. Null means that the payload is parked, and is
- * never requested.
+ * Tells the broadcast tree not to request the payload with this hash for `forMs`, because it was refused.
+ * `forMs` is null for a parked payload, which is already stored and is never requested again.
  */
 export type PayloadRefused = {
   readonly type: 'payload.refused';

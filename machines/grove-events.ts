@@ -30,11 +30,14 @@ interface GroveEventShapes {
   /** The leader asked this node to end the hold of an app. */
   'grove.resume-asked': { seq: number; app: string };
   /**
-   * The program around this node refused the values of a config. Its reason may quote a value, so only the
-   * log has it.
+   * The program that embeds this node has refused the values of a config. The program's reason may quote a
+   * value, so it is written only to the log.
    */
   'grove.config-refused': { app: string; params: readonly string[] };
-  /** A leader restored from a backup learned of newer payloads of its own. */
+  /**
+   * This node leads and was restored from a backup. A member has now sent it a newer payload, which this node
+   * had published after that backup.
+   */
   'grove.leader-state-recovered': { seq: number };
   /**
    * Another member now leads the grove. `set_aside` counts the payloads that were in force here but are

@@ -1,4 +1,7 @@
-/** The events of the actor that tells the leader of replaced payloads. */
+/**
+ * The events of the `replaced` actor. When a payload is discarded, for example by a change of leader, that
+ * actor tells the leader, so that lost changes are noticed.
+ */
 import type { ReplacedMessage, SetAsideMessage } from '../src/node/protocol/types.ts';
 import type { GroveEvent } from './grove-events.ts';
 
@@ -17,15 +20,21 @@ export function concernsReplaced(event: GroveEvent): event is ReplacedNews {
   return replacedNews.some((type) => type === event.type);
 }
 
-/** A link delivered a claim, a verdict or a set-aside payload. */
+/**
+ * A peer has sent a message about a discarded payload: a member's claim that the payload was replaced, the
+ * leader's verdict on such a claim, or the payload itself.
+ */
 type ReplacedHeard = {
   readonly type: 'replaced.heard';
   readonly linkId: string;
   readonly message: ReplacedMessage | SetAsideMessage;
 };
-/** The operator dismissed an undone version. */
+/** The operator has dismissed the problem that reported a version's changes as lost. */
 type ReplacedDismissed = { readonly type: 'replaced.dismissed' };
-/** The actor's timer has fired: it is time to send or repeat this node's claims. */
+/**
+ * The actor's timer has fired. It is time to tell the leader, for the first time or again, which payloads
+ * were replaced on this node.
+ */
 type ClaimsDue = { readonly type: 'claims.due' };
 
 export type ToReplaced = ReplacedNews | ReplacedHeard | ReplacedDismissed | ClaimsDue;

@@ -23,8 +23,8 @@ export function sendFrom<Event extends EventObject>(
 }
 
 /**
- * Adds the sender to the inspection of an event that `sendFrom` is sending. Call it from within the
- * inspector.
+ * If an inspected event is the one that `sendFrom` is sending right now, adds its sender. Call this
+ * synchronously from the inspector's callback.
  */
 export function withSender(inspected: InspectionEvent): InspectionEvent {
   if (inspected.type !== '@xstate.event' || inspected.event !== sending?.event) return inspected;

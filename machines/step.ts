@@ -11,7 +11,10 @@ export interface Step<Context, Effect> {
 
 export const nothing = { changes: {}, effects: [] } as const;
 
-/** Whether a step changes the context. XState copies the whole context even for an empty change. */
+/**
+ * Whether a step changes the context at all. Callers skip the assignment if it does not, because XState
+ * copies the whole context even for an empty change.
+ */
 export function hasChanges(changes: object): boolean {
   for (const _field in changes) return true;
   return false;

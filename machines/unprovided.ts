@@ -1,6 +1,7 @@
 /**
- * Placeholders for actors and actions that a machine names and the creator of the system has to provide. They
- * throw when they are used, because XState alone ignores an unknown source silently.
+ * Placeholders for the actors and actions that a machine names, and that the code which creates the actor
+ * system has to provide. A placeholder throws when it is used, because XState would otherwise ignore the
+ * missing implementation silently.
  */
 import {
   type ActorLogic,
@@ -24,7 +25,7 @@ export function unprovidedActor<
 export interface PlainLogic<Input, Received extends EventObject>
   extends ActorLogic<Snapshot<unknown>, Received, Input> {}
 
-/** Like `unprovidedActor`, for plain logic. */
+/** Like `unprovidedActor`, but for an actor whose logic has the type `PlainLogic`. */
 export function unprovidedLogic<Input extends NonReducibleUnknown, Received extends EventObject>(
   name: string,
 ): PlainLogic<Input, Received> {

@@ -7,7 +7,8 @@ import type { AbortReason, VersionId, VersionMessage } from '../../src/node/prot
 import type { Committed, Membership, RefusedHash } from '../events.ts';
 
 /**
- * A received payload with its sender. `linkId` and `boot` are null for a parked payload that is judged again.
+ * A received payload that waits to be judged, with its sender. `linkId` and `boot` are null if the payload
+ * does not come from a link, because it was parked earlier and has been read back from the store.
  */
 export interface QueuedCandidate {
   readonly linkId: string | null;
@@ -15,13 +16,13 @@ export interface QueuedCandidate {
   readonly boot: string | null;
   readonly message: VersionMessage;
   /**
-   * The id of the request with which an operator has accepted this payload, however far its `seq` jumps
-   * ahead.
+   * Set if an operator has allowed this payload although its `seq` jumps too far ahead. The value is the id
+   * of the operator's request.
    */
   readonly acceptedBy?: string;
   /**
-   * Set if operators have already been told of the payload's arrival, because it could not be stored at
-   * first.
+   * Set once operators have had the event about this payload's arrival. That event is sent early if the first
+   * attempt to store the payload fails.
    */
   readonly receiptTold?: boolean;
 }
@@ -33,21 +34,21 @@ export interface VerifyInput {
   /** The keys from which a valid chain of leaders may start. */
   readonly pins: TermsPins;
   /**
-   * The payload in force, or null while joining. Peers hold it too, so the new payload can be forwarded as a
-   * patch of it.
+   * The payload in force, or null while the node is joining. Peers have that payload too, so the new one can
+   * be forwarded to them as a patch against it.
    */
   readonly previous: VersionId | null;
 }
 
 /**
- * The result of verifying a candidate, with the clock readings and the rollback floor that its judgement
- * needs.
+ * The result of verifying a received payload. It also carries what the applier needs to judge the payload but
+ * cannot read itself: the time, and the lowest version that rollback protection allows.
  */
 export interface CandidateVerified {
   readonly type: 'candidate.verified';
   readonly hash: string;
   readonly canonicalBytes: number;
-  /** Size of the line in which the payload is forwarded. */
+  /** The size in bytes of the `version` message that forwards the payload. */
   readonly lineBytes: number;
   readonly patch: Offer['patch'];
   readonly signatureValid: boolean;
@@ -59,7 +60,8 @@ export interface CandidateVerified {
    */
   readonly steadyNow?: number;
   /**
-   * The highest `seq` that this node held in the payload's grove before it left, or 0 if it never held one.
+   * If this node was in the payload's grove before and left it, the highest `seq` that it had there.
+   * Otherwise 0.
    */
   readonly floorSeq: number;
   /** The chain of leaders' terms that `floorSeq` belongs to. */

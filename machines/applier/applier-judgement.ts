@@ -24,8 +24,8 @@ const nothingPinned: JoinPin = {
 
 // g[impl membership.join-pins]
 /**
- * The grove, leader and version that candidates are judged against: from the stored payload, or from the
- * invite while joining.
+ * Returns the grove, leader and version that received payloads are judged against. They come from the stored
+ * payload or, while the node is joining, from the invite.
  */
 export function holdingOf(own: OwnPlace): Holding {
   const { membership } = own;
@@ -63,7 +63,10 @@ export function screenedOutcome(verdict: Exclude<CandidateVerdict, { kind: 'veri
   return { kind: verdict.kind, seq: verdict.seq };
 }
 
-/** The outcome of a verified candidate, for the link that delivered it; null when the payload is in force. */
+/**
+ * Turns the verdict on a verified payload into the outcome that is sent to the link that delivered it. Null
+ * if the payload is applied.
+ */
 export function verdictOutcome(verdict: VerifiedVerdict): CandidateOutcome | null {
   switch (verdict.kind) {
     case 'apply':
@@ -94,7 +97,8 @@ export function verdictOutcome(verdict: VerifiedVerdict): CandidateOutcome | nul
 }
 
 /**
- * The report for operators about a candidate that was not applied; null when the judgement causes no event.
+ * The event that tells operators why a received payload was not applied. Null if operators need not know, as
+ * for a duplicate or stale payload.
  */
 export function rejectionOf(
   outcome: CandidateOutcome,
@@ -158,7 +162,7 @@ export function jumpRefusal(
   return { code: 'requirements_invalid', message: `the version cannot be applied: ${detail}` };
 }
 
-/** Judges a candidate before hashing it. */
+/** Runs the cheap checks on a received payload, which need neither its hash nor a verified signature. */
 export function screen(own: OwnPlace, message: VersionMessage): CandidateVerdict {
   return judgeCandidate(holdingOf(own), message);
 }

@@ -66,7 +66,10 @@ export function answerVerdict(context: ApplierContext): ApplierStep {
   return context.verdict === null ? nothing : sending(...answers(context, verdictOutcome(context.verdict)));
 }
 
-/** After a commit, the new membership replaces the join's pin, and the payload is no longer parked. */
+/**
+ * Adopts the membership of the payload that was just stored. The invite's facts (`pin`) are no longer needed,
+ * and the payload is removed from the parked ones.
+ */
 export function takeStored({ parked }: ApplierContext, { membership }: PayloadStored): ApplierStep {
   const left = parked.length === 0 ? parked : parked.filter((key) => !key.endsWith(membership.version.hash));
   return changing({ membership, pin: null, parked: left });
@@ -87,7 +90,8 @@ export function noteFork(context: ApplierContext): ApplierStep {
   if (verdict?.kind !== 'fork' || forks.includes(verdict.version.hash)) return nothing;
   const { fingerprint } = candidateOf(context);
   const hashes = [membership?.version.hash ?? '', verdict.version.hash];
-  // Remembers both hashes of the fork, because peers with the replaced payload will send it again.
+  // Remember the hashes of both payloads, so that the fork is reported only once. Peers that still have the
+  // losing payload will send it again.
   return {
     changes: { forks: [...forks, ...hashes].slice(-forkEvidenceMax) },
     effects: [{ type: 'fork.detected', seq: verdict.version.seq, hashes: hashes.toSorted(), fingerprint }],
@@ -102,7 +106,10 @@ export function noteParked(context: ApplierContext): ApplierStep {
   return changing({ parked: [...others, parkedKey(verdict.why, hash)].slice(-parkedPayloadsMax) });
 }
 
-/** Refuses the operator's request to accept a jump if no parked payload has that number. */
+/**
+ * An operator has asked to accept a parked payload whose number jumps too far ahead. Refuses that request if
+ * no parked payload has the given number.
+ */
 export function answerMissing({ accepting, queue }: ApplierContext): ApplierStep {
   if (accepting === null) return nothing;
   const { requestId, seq } = accepting;

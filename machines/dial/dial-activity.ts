@@ -1,6 +1,6 @@
 /**
- * Works out what the dial loop is doing between two rounds, or why it dials nobody. Each possible answer is a
- * state of its chart.
+ * Works out what the dial loop is doing between its periodic checks of the links (rounds), or why it dials
+ * nobody. Each possible answer is a state of its chart.
  */
 import { isLinkedWithAll, memoized, missesLinks, worthDialling } from '../../src/node/protocol/index.ts';
 import type { DialContext } from './dial-context.ts';

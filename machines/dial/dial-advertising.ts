@@ -27,7 +27,7 @@ export function advertisePeers(context: DialContext): DialStep {
   };
 }
 
-/** Queues address changes, so that linked peers get them together in one message. */
+/** Queues changed addresses for the linked peers, so that several changes go out in one message. */
 export function advertiseLater({ unsent }: DialContext, more: UnsentAddresses): DialStep {
   if (unsent === null) return { changes: { unsent: more }, effects: [{ do: 'advertise-later' }] };
   const members = [...new Set([...unsent.members, ...more.members])];
@@ -35,7 +35,10 @@ export function advertiseLater({ unsent }: DialContext, more: UnsentAddresses): 
 }
 
 // g[impl hint.links]
-/** Schedules a `peers` message when the link count to report differs from the one last sent. */
+/**
+ * A node tells its peers how many links it has. This schedules a `peers` message if that count has changed
+ * since it was last sent.
+ */
 export function advertiseLinks(context: DialContext): DialStep {
   return context.unsent === null && linksToAdvertise(context) !== context.linksAdvertised
     ? advertiseLater(context, newsOf())

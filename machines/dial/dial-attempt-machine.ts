@@ -1,7 +1,7 @@
 /**
- * One dial attempt: it races the addresses of a peer, or of several peers, a moment apart, and the first
- * connection wins. Its output is the link, or one error per address. The dial loop uses it for each dial, and
- * the supervisor to join a grove.
+ * One dial attempt: it dials the addresses of one or several peers, each a moment after the previous one, and
+ * the first connection wins. Its output is the link, or one error per address. The dial loop uses it for each
+ * dial, and the supervisor to join a grove.
  */
 import { enqueueActions, setup } from 'xstate';
 import type { PeerTarget } from '../../src/node/protocol/dialling/plan-round.ts';

@@ -59,14 +59,20 @@ export interface DialContext {
    * these nodes.
    */
   readonly unlisted: Book;
-  /** Old addresses at which a node that is cut off asks for the current payload, newest first. */
+  /**
+   * The addresses of removed members and other old addresses, newest first. A node that has lost contact with
+   * its grove asks at them for the current payload.
+   */
   readonly waysIn: readonly WayIn[];
-  /** The number of sweeps over `waysIn` since the node was cut off, and the pause before the next sweep. */
+  /**
+   * A sweep is one pass in which the node asks at the addresses in `waysIn`. These are the number of sweeps
+   * since the node lost contact with its grove, and the pause before the next one.
+   */
   readonly sweeps: number;
   readonly sweepMs: number;
   /**
-   * The random generator for sweeps. It is separate from `random`, so that sweeps do not change which members
-   * the node dials.
+   * The random generator for the pauses between sweeps. It is separate from `random`, so that sweeps do not
+   * affect which members the node picks to dial.
    */
   readonly sweepRandom: RandomState;
   /** The ids of the open links, by the peer's fingerprint. A peer without a link has no entry. */
@@ -75,35 +81,44 @@ export interface DialContext {
   readonly ownAddresses: readonly string[];
   readonly listensOnLoopback: boolean;
   readonly random: RandomState;
-  /** How long the current round lasts. */
+  /** The time until the next round, in which the loop counts its links and dials if some are missing. */
   readonly roundMs: number;
   /** True while more peers are waiting to be dialled than the limit of parallel dials allows. */
   readonly more: boolean;
   readonly unverifiedLeft: number;
   /**
-   * How many more dials of single addresses may fail before the node saves traffic. It is negative when this
-   * allowance is overdrawn.
+   * The allowance for failed dials: how many more addresses may fail before the node dials less, to save
+   * traffic. It is negative when the allowance is overdrawn.
    */
   readonly failedDialsLeft: number;
   /** Rounds since `failedDialsLeft` last grew. */
   readonly roundsSinceAllowance: number;
-  /** Rounds since the last new report of the leader. */
+  /** The number of rounds since a new report from the leader last arrived. */
   readonly roundsUnheard: number;
-  /** True if the node has had no report from the leader since it started or since a link broke. */
+  /**
+   * True if the node cannot be sure that its links lead to the leader: no report from the leader has arrived
+   * since the node started, or since a link broke.
+   */
   readonly isInDoubt: boolean;
-  /** A member has dialled this node without the help of a NAT mapping. */
+  /**
+   * True once a member has dialled this node without an earlier dial in the other direction having opened the
+   * NAT. It shows that this node can be reached from outside.
+   */
   readonly wasDialled: boolean;
   readonly isProbing: boolean;
   /** The link count that this node last sent to its peers. */
   readonly linksAdvertised: number;
-  /** For each peer, how many of the addresses that it sent have been examined since the last round. */
+  /**
+   * For each peer, how many addresses from its `peers` messages have been examined since the last round. The
+   * count limits the work that one peer can cause.
+   */
   readonly hintsLooked: Readonly<Record<string, number>>;
   /** Rows that changed since the book was last saved. */
   readonly unsaved: readonly string[];
   readonly roundsSinceAdvertisement: number;
   /**
-   * The number of rounds until the node next trades one of its links for a link to another member. A failed
-   * trade is repeated in the next round.
+   * From time to time the node trades a link: it dials another member, and then closes one of its old links.
+   * This is the number of rounds until the next trade. A failed trade is repeated in the next round.
    */
   readonly roundsToTrade: number;
   /** The address changes that wait to be sent to linked peers, or null if there are none. */
@@ -166,8 +181,8 @@ export function initialDialContext(input: DialInput): DialContext {
     linksAdvertised: 1,
     hintsLooked: {},
     unsaved: [],
-    // The first round sends the full address list, because links that came up before it were greeted without
-    // addresses.
+    // Start the counter at its limit, so that the first round sends peers the full address list. Peers that
+    // linked before that round were sent no addresses.
     roundsSinceAdvertisement: roundsBetweenAdvertisements,
     roundsToTrade: 0,
     unsent: null,
@@ -176,7 +191,10 @@ export function initialDialContext(input: DialInput): DialContext {
   };
 }
 
-/** Marks rows as unsaved. The first changed row starts the timer that saves all rows together. */
+/**
+ * Marks rows of the address book as unsaved. The first unsaved row starts a timer, at whose end all of them
+ * are saved together.
+ */
 export function remember(context: DialContext, fingerprints: readonly string[]): DialStep {
   const unsaved = [...new Set([...context.unsaved, ...fingerprints])];
   return { changes: { unsaved }, effects: context.unsaved.length === 0 ? [{ do: 'save-later' }] : [] };

@@ -5,7 +5,10 @@
 import type { DialTimings } from '../../src/node/protocol/index.ts';
 
 export const dialDelays = {
-  /** Mean time between two rounds, with a jitter of a fifth either way. */
+  /**
+   * The mean time between two rounds, in which the loop counts its links and dials if some are missing. The
+   * jitter is a fifth either way.
+   */
   roundInterval: 30_000,
   /**
    * The delay before the next address of the same peer is dialled. If the previous address fails sooner, the
@@ -18,11 +21,14 @@ export const dialDelays = {
   acceptanceTimeout: 10_000,
   /** Longest back-off after one failure; doubles with each further failure. */
   restBase: 1_000,
-  /** Longest back-off for a member that may answer, after any number of failures. */
+  /**
+   * The longest back-off, after any number of failures, for a member that is likely to be reachable by a
+   * dial.
+   */
   restMax: 300_000,
   /**
-   * The longest back-off for the members that this node reached most recently, while it is out of touch with
-   * its leader.
+   * While a node is out of touch with its leader, this shorter limit applies to the back-off of the members
+   * that it reached most recently.
    */
   restAloneMax: 30_000,
   /** Longest back-off for a member that never answered. */
@@ -30,8 +36,8 @@ export const dialDelays = {
   /** Time between two rounds while peers report that this node is revoked. */
   suspectedInterval: 600_000,
   /**
-   * The longest pause between two sweeps, in which a node that is cut off asks at old addresses for the
-   * current payload.
+   * A node that has lost contact with its grove repeatedly asks at old addresses for the current payload.
+   * This is the longest pause between two such sweeps.
    */
   sweepInterval: 30_000,
   /** Changes of the address book are saved together, this long after the first change. */
@@ -47,7 +53,8 @@ export const dialTimings: DialTimings = {
 };
 
 /**
- * The timings of sweeps. The pause before the first sweep gives ordinary dials a second or two to succeed.
+ * The timings of the sweeps in which a node asks at old addresses for the current payload. The first sweep
+ * waits a second or two, so that ordinary dials can succeed first.
  */
 export const sweepTimings: DialTimings = {
   ...dialTimings,

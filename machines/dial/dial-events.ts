@@ -28,14 +28,20 @@ export type MembersChanged = {
   readonly leads?: boolean;
   readonly rows?: readonly SavedRow[];
 };
-/** A peer has accepted a link, which its first message shows. This event is sent once for each link. */
+/**
+ * A peer has sent its first message on a link, which shows that it accepts the link. This event is sent once
+ * for each link.
+ */
 export type LinkUp = {
   readonly type: 'link.up';
   readonly linkId: string;
   readonly fingerprint: string;
   readonly address: string;
   readonly direction: 'inbound' | 'outbound';
-  /** The peer has a newer payload. `members.changed` follows when this node has stored one. */
+  /**
+   * True if the peer has a newer payload than this node. The dial loop gets `members.changed` once this node
+   * has stored a new payload.
+   */
   readonly isAhead?: boolean;
   /** RFC 3339 UTC. */
   readonly at: string;
@@ -54,7 +60,10 @@ export type LinkDown = {
   readonly greeted?: boolean;
   /** True if the peer closed the link with the code `revoked`. */
   readonly saysRevoked?: boolean;
-  /** True if this node had dialled the link, and closed it in order to renew it. */
+  /**
+   * True if this node dialled the link and has now closed it on purpose, to replace it with a fresh
+   * connection.
+   */
   readonly isRenewed?: boolean;
   /** RFC 3339 UTC. */
   readonly at?: string;
@@ -80,8 +89,8 @@ type RevocationSuspected = { readonly type: 'revocation.suspected'; readonly on:
 /** Save the changed rows of the address book now, because the node stops or changes groves. */
 type BookFlush = { readonly type: 'book.flush' };
 /**
- * This node is taking over from the leader `replacing`, and waits for links to all members that can be
- * reached. Null ends the wait.
+ * This node is taking over from the leader `replacing`, and wants links to all reachable members first. The
+ * same event with `replacing: null` ends the search.
  */
 type MembersSeek = { readonly type: 'members.seek'; readonly replacing: string | null };
 export type ToDialLoop =
@@ -102,8 +111,8 @@ export type LeaderHeard = { readonly type: 'leader.heard' };
 
 // Fetch → dial loop.
 /**
- * A fetch needs another link: no linked peer delivers its files, and at least one of them cannot carry files
- * or has timed out.
+ * A download of files needs a link to another member. None of the linked peers delivers the files, and at
+ * least one of those peers does not support files or has timed out.
  */
 export type FetchStranded = { readonly type: 'fetch.stranded' };
 
@@ -113,8 +122,8 @@ export type AddressProbed = { readonly type: 'address.probed'; readonly isReache
 
 // Introduction → dial loop.
 /**
- * The result of asking at an old address: the key that answered, if any, and how many bytes it sent. The
- * version that it sent has already gone to the applier.
+ * The result of asking at an old address for the current payload: the fingerprint of the node that answered,
+ * if any, and how many bytes it sent. A payload in the answer has already gone to the applier.
  */
 export type IntroductionEnded = {
   readonly type: 'introduction.ended';

@@ -47,7 +47,8 @@ export function hintsHeard(context: DialContext, { from, entries }: HintsHeard):
     rows.set(fingerprint, { ...row, addresses: known });
     fresh.add(fingerprint);
   }
-  // A sender's entry about itself is read even after the sender has used up its allowance of hints.
+  // Only a limited number of addresses is read from each peer in a round. The peer's entry about itself is
+  // read even beyond that limit.
   const read = entries
     .slice(0, peersEntriesMax)
     .filter(({ fingerprint }) => addressesLeft > 0 || fingerprint === from);
@@ -70,7 +71,8 @@ export function hintsHeard(context: DialContext, { from, entries }: HintsHeard):
     if (rests) effects.push({ do: 'stop-waiting', fingerprint });
   }
   const book = recordWith(context.book, rows);
-  // Most hints reach nodes that have enough links, and so cause no dial.
+  // Dial the new addresses only if links are missing. Most nodes that hear of an address already have enough
+  // links.
   if (fresh.size > 0 && missesLinks({ ...context, book }))
     effects.push({ do: 'want', fingerprints: [...fresh] });
   const changed = [...rows.keys()].filter((name) => book[name]?.addresses !== context.book[name]?.addresses);
@@ -92,8 +94,8 @@ export function hintsHeard(context: DialContext, { from, entries }: HintsHeard):
 
 // g[impl hint.links]
 /**
- * Updates a member's row from an entry of a `peers` message. Only the member itself is believed about how
- * many links it has, and that its line is no longer metered.
+ * Updates a member's row from an entry of a `peers` message. Two facts are accepted only if the member itself
+ * sent the entry: how many links it has, and that its line is no longer metered.
  */
 function withWordOf(row: BookRow, entry: PeerEntry, isThePeer: boolean): BookRow {
   const named =
@@ -122,14 +124,15 @@ function isNews(
 ): boolean {
   const before = book[fingerprint];
   if (row === undefined || linked[fingerprint] === undefined) return fingerprint === from;
-  // Announce a peer that is newly known to answer dials: this is how the members of one hub learn of a second
-  // hub.
+  // While this node lacks links, it announces a peer that has just turned out to be reachable by a dial. This
+  // is how the members of one hub learn of a second hub.
   if (misses && isMarkShared(row) && !isMarkShared(before)) return true;
   if (fingerprint !== from) return false;
   const hasMoved = row.addresses.some(
     ({ address }) => !before?.addresses.some((known) => known.address === address),
   );
-  // The address that a link came from is passed on only after the member has named it as its own.
+  // In a small grove, announce a new address. Also announce an address that was known only as the source of
+  // an inbound link, once the member has confirmed it as its own.
   if (members.length <= peersEntriesMax) return hasMoved || sourcesOf(row) < sourcesOf(before);
   return mayAnswer(row) && (hasMoved || (misses && !mayAnswer(before)));
 }

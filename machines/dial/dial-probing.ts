@@ -1,6 +1,6 @@
 /**
- * The dial loop's steps on a hub: it probes its peers one at a time, and tells its members which of them can
- * be dialled.
+ * The dial loop's steps on a hub. The hub tests its peers one at a time with a fresh connection (a probe),
+ * and tells the linked members which peers can be dialled.
  */
 import { changeRow, nextProbe, proveAddress } from '../../src/node/protocol/index.ts';
 import { changing, nothing, together } from '../step.ts';

@@ -3,8 +3,8 @@
  *
  * The problem: no server knows where the members are. Most of them are behind NAT and never answer a dial, an
  * unanswered dial costs up to 15 KB on a line that may be paid by the byte, and a site that stops dialling
- * its hub is lost until somebody travels there. So a node has to dial seldom while it is linked, and must
- * never stop dialling while it has no link.
+ * its hub is unreachable until somebody travels there. So a node has to dial seldom while it is linked, and
+ * must never stop dialling while it has no link.
  *
  * The idea: the address book has a row for each member, and each row goes round a small cycle. It is `idle`,
  * then `dialling`, then `settling` from the handshake until the peer's first message; after a failure it is
@@ -17,8 +17,8 @@
  * - A row that is not idle has exactly one attempt or timer that ends its phase. Otherwise its member is
  *   never dialled again.
  * - A link counts from the peer's first message, because a peer refuses a node only after the handshake.
- * - A node that has no link, or does not hear its leader, retries the members that it reached last within 30
- *   s, whatever its allowance.
+ * - A node that has no link, or does not hear its leader, redials the members that it reached most recently
+ *   at least every 30 s, even if its allowance is used up.
  * - An address that worked, or that an operator gave, is saved at once, and is never deleted after a dial.
  *   When another key answers there, or its member is removed, it becomes a way in: an address at which a node
  *   that is cut off asks for the current payload (`dial-ways-in.ts`).
@@ -99,7 +99,8 @@ import { keepRemoved, noteAnswer, noteStrangers, rowsOfIntroduced } from './dial
 
 // g[impl dial.round]
 /**
- * A round: refills the allowances, marks the links that lasted as steady, and dials the members that are due.
+ * Runs one periodic round. It refills the allowances that limit dialling, marks the links that are still open
+ * as steady, and dials members if links are missing.
  */
 export function haveRound(context: DialContext): DialStep {
   const rounds = context.roundsSinceAdvertisement + 1;
@@ -133,8 +134,8 @@ export function haveRound(context: DialContext): DialStep {
 
 // g[impl dial.allowance] g[impl dial.cut-off]
 /**
- * Advances the round counters. A node that is cut off refills its allowance of failed dials faster, unless
- * its line is metered.
+ * Advances the counters by one round, and slowly refills the allowance of failed dials. The allowance refills
+ * faster on a node that has not heard from its leader for long, unless its line is metered.
  */
 function countRound(context: DialContext) {
   const roundsUnheard = context.leads ? 0 : Math.min(context.roundsUnheard + 1, roundsUntilCutOff);
@@ -156,7 +157,10 @@ function roundsToNextTrade(context: DialContext): number {
 }
 
 // g[impl dial.trade]
-/** A report of the leader has arrived, so the node stops trading links in search of a path to the leader. */
+/**
+ * A report from the leader has arrived, which proves that the current links lead to the leader. The node can
+ * stop replacing its links in search of such a path.
+ */
 export function leaderHeard(context: DialContext): DialStep {
   const roundsToTrade = isSearching(context) ? roundsBetweenTrades : context.roundsToTrade;
   return changing({ roundsUnheard: 0, isInDoubt: false, roundsToTrade });
@@ -172,7 +176,8 @@ export function dialOtherLink(context: DialContext): DialStep {
  */
 export function dialWanted(context: DialContext, fingerprints: readonly string[] | null): DialStep {
   const plan = planDials(context, fingerprints);
-  // A plan for only some members must not clear `more`: other members may still wait for a dial.
+  // `more` records that members are waiting for a free dial slot. A plan that covers only some members must
+  // not clear it, because others may still be waiting.
   return carryOut(context, { ...plan, more: plan.more || (fingerprints !== null && context.more) });
 }
 
@@ -247,7 +252,7 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
     : [null, context.random];
   // g[impl dial.catching-up]
   // If the peer is about to send a newer payload, start no further dials yet. On a slow line the payload
-  // fills the queue, so their handshakes would time out and be repeated.
+  // would delay the handshakes of those dials until they time out and have to be repeated.
   const waitsForPayload = event.isAhead === true && context.replacing === null;
   const effects: DialEffect[] = [
     { do: 'stop-waiting', fingerprint },
@@ -276,9 +281,10 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
 
 // g[impl hint.routine]
 /**
- * Whether the announcement of a new link can wait. It can in a large grove, where most new links lead to
- * members never met before, unless the member may have moved or links are missing. Otherwise a hub would send
- * every member's address to all its other members.
+ * Whether the node can skip telling its peers the address of a newly linked member. In a large grove most new
+ * links lead to members that the node has never met, so a hub would end up sending every member's address to
+ * all the others. There the address is announced only if it is likely to answer dials, and the member may
+ * have moved or this node lacks links.
  */
 function isRoutineLink(context: DialContext, addresses: BookRow['addresses']): boolean {
   if (context.members.length <= peersEntriesMax) return false;
@@ -292,7 +298,8 @@ export function linkDown(context: DialContext, event: LinkDown): DialStep {
   const row = context.book[fingerprint];
   const linkIds = context.linked[fingerprint] ?? [];
   if (row === undefined) return nothing;
-  // An unknown link was either never accepted, or dates from before the peer was removed and invited again.
+  // The closed link is not among the known links. Either the peer never accepted it, or it dates from before
+  // the peer was removed and invited again.
   if (!linkIds.includes(event.linkId)) {
     const isRefusal = row.phase === 'settling' && (linkIds.length === 0 || event.greeted === false);
     return isRefusal ? failed(context, fingerprint, event.reason, event) : nothing;
@@ -307,7 +314,8 @@ export function linkDown(context: DialContext, event: LinkDown): DialStep {
     lastError,
     direction: null,
     links: null,
-    // A renewed link does not count as unsteady: on a fast line, file transfers reach a link's limit of bytes
+    // Links that close soon after opening normally cause a back-off, but a link that this node renews on
+    // purpose must not. A link is renewed at a limit of bytes, which a file transfer on a fast line reaches
     // within seconds.
     ...(event.isRenewed && { unsteady: 0 }),
   });
@@ -334,8 +342,9 @@ function wakeHubs(context: DialContext, lost: string): DialStep {
 }
 
 /**
- * Decides on a dial after a lost link. A link that is renewed, or lost by an error, is dialled again; a node
- * with too few links dials any peer. Links that keep closing within a round get a growing back-off.
+ * Decides whom to dial after a link has closed. The same peer is dialled again if the link broke with an
+ * error, or was closed to be renewed. A node with too few links dials any member. If links to the peer keep
+ * closing soon after they open, the peer gets a growing back-off.
  */
 function redial(context: DialContext, { fingerprint, error, isRenewed }: LinkDown, row: BookRow): DialStep {
   const alone = isAlone(context);
@@ -354,8 +363,9 @@ function redial(context: DialContext, { fingerprint, error, isRenewed }: LinkDow
 
 // g[impl dial.told]
 /**
- * Saves addresses from an operator, invite or introduction immediately: they may be the node's only route to
- * its grove. Restarts a running dial, which would take its full time-out if the old addresses are dead.
+ * Takes addresses from an operator, an invite or an introduction. They are saved at once, because they may be
+ * the node's only route to its grove. A running dial of the same member is restarted with them, because it
+ * would otherwise take its full time-out if the old addresses are dead.
  */
 export function addressesGiven(context: DialContext, { rows }: Pick<AddressesGiven, 'rows'>): DialStep {
   const given = rows.filter(({ fingerprint }) => isOther(context, fingerprint));
@@ -382,8 +392,9 @@ export function addressesGiven(context: DialContext, { rows }: Pick<AddressesGiv
 
 // g[impl enrolment.reachable]
 /**
- * Marks the addresses that an operator gave for linked members as reachable by a dial. A linked member is not
- * dialled, so the leader cannot test them and trusts its operator.
+ * On the leader, marks the addresses that an operator gave for linked members as reachable by a dial. A
+ * member that is already linked is never dialled, so the leader cannot test these addresses and trusts the
+ * operator.
  */
 function markedByOperator({ leads, linked, book }: DialContext, rows: readonly SavedRow[]): Book {
   return Object.fromEntries(
@@ -401,8 +412,8 @@ function markedByOperator({ leads, linked, book }: DialContext, rows: readonly S
 
 // g[impl dial.introduction]
 /**
- * Notes the answer from an old address. If a member answered, it is then dialled at that address. Any other
- * node is dialled only once a payload lists it.
+ * Handles the answer to a request for the current payload at an old address. If the node that answered is a
+ * member, it is dialled at that address now. Any other node is dialled only once a payload lists it.
  */
 export function introductionEnded(context: DialContext, event: IntroductionEnded): DialStep {
   const dialThere = (known: DialContext) =>
@@ -435,8 +446,8 @@ function followMembers(context: DialContext, event: MembersChanged, gone: readon
   );
   const merged = mergeConfigured(kept, rows);
   const learnt = [...Object.keys(fresh), ...Object.keys(merged)];
-  // Losing a hub puts the path to the leader in doubt, because the remaining links may all lead to machines
-  // at this node's own site.
+  // If a removed member was this node's hub, the node may no longer have a path to the leader: its remaining
+  // links may all lead to machines at its own site.
   const hasLostHub = gone.some(
     (peer) => context.linked[peer] !== undefined && hasReach(context.book[peer], 'dialled'),
   );
@@ -504,7 +515,8 @@ export function addressesChanged(context: DialContext, event: AddressesChanged):
   const ownAddresses = normalisePeerAddresses(event.ownAddresses);
   const same =
     listensOnLoopback === context.listensOnLoopback && ownAddresses.join() === context.ownAddresses.join();
-  // After a sleep without a changed network the addresses are the same, so they are not announced again.
+  // The machine may only have woken from sleep, on the same network. Its addresses are then unchanged, and
+  // are not announced again.
   return same
     ? nothing
     : together(
@@ -537,7 +549,7 @@ function carryOut(context: DialContext, plan: DialPlan): DialStep {
 
 /**
  * Records a failed dial. `addresses` counts the failed addresses, and is 0 if the peer refused the link after
- * the handshake. A peer with an inbound link needs no back-off.
+ * the handshake. The peer then gets a back-off, unless it has meanwhile opened a link to this node.
  */
 function failed(
   context: DialContext,
@@ -556,9 +568,9 @@ function failed(
   const book = changeRow(context.book, fingerprint, { failures, lastError, trading: false });
   const failedDialsLeft = Math.max(context.failedDialsLeft - Math.max(1, addresses), -failedDialsDebtMax);
   const known = { ...context, book };
-  // A node that is out of touch with its leader retries its hub quickly even after a refusal, because a hub
-  // refuses members only temporarily while it is revoked or waits for its backup. The refusal is final only
-  // if it says that this node is revoked.
+  // Normally a peer that refuses this node gets the long back-off. But a hub refuses its members only
+  // temporarily, while it is revoked itself or waits for its backup. So a node that is out of touch with its
+  // leader retries its hub quickly, unless the refusal said that this node is revoked.
   const needsHub = missesLeader(known) && hasAnswered(row) && !saysRevoked;
   const restMaxMs = addresses > 0 || needsHub ? restMaxOf(known, fingerprint) : dialDelays.restMax;
   const resting = rest(known, fingerprint, failures, restMaxMs);
@@ -566,8 +578,8 @@ function failed(
 }
 
 /**
- * A node whose remaining links may not lead to the rest of the grove keeps retrying its hub quickly for this
- * many failures, which is about ten minutes.
+ * A node may still have links, but not know whether they lead to the rest of the grove. It then redials its
+ * hub with a short back-off until this many dials have failed, which takes about ten minutes.
  */
 const quickRetriesMax = 20;
 
@@ -585,8 +597,8 @@ function restMaxOf(context: DialContext, fingerprint: string): number {
 
 // g[impl dial.spread]
 /**
- * The time over which the members of a hub spread their dials; 0 if the grove is too small to overload the
- * hub.
+ * When a hub goes down, all its members would redial it at the same moment. Returns the time over which they
+ * spread those dials, or 0 if the grove is too small to overload the hub.
  */
 function spreadMsOf(context: DialContext, row: BookRow | undefined): number {
   const { members, linked } = context;
@@ -624,7 +636,10 @@ function rest(
   };
 }
 
-/** Marks the links that are still open at the start of a round as steady. */
+/**
+ * Resets the count of short-lived links (`unsteady`) for each peer whose link is still open at the start of a
+ * round.
+ */
 function steadied(book: Book, linked: DialContext['linked']): Book {
   const lasted = Object.keys(linked).filter((fingerprint) => (book[fingerprint]?.unsteady ?? 0) > 0);
   return lasted.reduce((rows, fingerprint) => changeRow(rows, fingerprint, { unsteady: 0 }), book);
@@ -643,9 +658,10 @@ function sourceList(addresses: BookRow['addresses']): string {
 
 // g[impl terms.listen-first]
 /**
- * During a takeover: whether every member with an address is linked, or has failed to answer. The leader is
- * presumed lost, and is waited for only while no other member is linked. A node without any link has heard
- * nothing, and so keeps trying other members.
+ * Whether a takeover has finished looking for members: each member with a known address is linked, or has
+ * failed to answer. The old leader is presumed lost, so the node waits for it only while no other member is
+ * linked. A node without any link has learnt nothing about the grove, so it keeps trying the other members
+ * even after they have failed.
  */
 export function hasSought({ replacing, book, linked }: DialContext): boolean {
   if (replacing === null) return false;

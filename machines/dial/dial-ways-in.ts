@@ -25,8 +25,8 @@ import { sweepTimings } from './dial-delays.ts';
 import type { IntroductionEnded } from './dial-events.ts';
 
 /**
- * Picks the random pause before the next sweep. The pause is short when the node has just lost its grove, and
- * doubles with each sweep.
+ * Picks the random pause before the node next asks at its old addresses (a sweep). The pause is short when
+ * the node has just lost contact with its grove, and doubles with each sweep.
  */
 export function planSweep(context: DialContext): DialStep {
   const sweeps = context.sweeps + 1;
@@ -44,8 +44,8 @@ export function askNewest(context: DialContext): DialStep {
 }
 
 /**
- * Requests an introduction from the addresses in `wanted`, in order, until `introductionsMax` requests are
- * open.
+ * Asks at the addresses in `wanted` for the current payload (an introduction). It takes them in order, and
+ * stops when `introductionsMax` requests are open.
  */
 function ask({ waysIn }: Pick<DialContext, 'waysIn'>, wanted: readonly WayIn[]): DialStep {
   const room = introductionsMax - waysIn.filter(({ isBeingAsked }) => isBeingAsked).length;
@@ -75,7 +75,10 @@ export function noteAnswer(
 }
 
 // g[impl dial.wrong-address]
-/** Keeps a member's addresses as ways in after another key has answered at them. */
+/**
+ * A node with another key has answered at the `wrong` addresses of a member. Keeps them in `waysIn`, so that
+ * this node can ask there for the current payload if it loses contact with its grove.
+ */
 export function noteStrangers(context: DialContext, member: string, wrong: readonly string[]): DialStep {
   const isNews = (address: string) =>
     context.waysIn.every((way) => way.address !== address || way.fingerprint === member);
@@ -86,8 +89,8 @@ export function noteStrangers(context: DialContext, member: string, wrong: reado
 }
 
 /**
- * When a member is linked again, stops using its addresses as ways in. They are left to ordinary dials until
- * another key answers at them.
+ * When a member is linked again, the node stops asking at that member's addresses for the current payload.
+ * Only ordinary dials use those addresses, until a node with another key answers there.
  */
 export function noteReturn(
   context: DialContext,
@@ -104,8 +107,9 @@ export function noteReturn(
 
 // g[impl dial.members]
 /**
- * Keeps the addresses of removed members as ways in. `context` must already have the new list of members. If
- * that list is empty, the node has left or is stopping, and all ways in are dropped.
+ * Keeps the addresses of removed members in `waysIn`, so that the node can ask there for the current payload
+ * if it loses contact with its grove. `context` must already have the new list of members. If that list is
+ * empty, the node has left or is stopping, and `waysIn` is cleared.
  */
 export function keepRemoved(context: DialContext, removed: Book): DialStep {
   if (context.members.length === 0) {
@@ -129,8 +133,8 @@ export function keepRemoved(context: DialContext, removed: Book): DialStep {
 
 // g[impl dial.told]
 /**
- * Saves the addresses that an operator gave for nodes which the current version does not list, and requests
- * an introduction from each.
+ * Saves the addresses that an operator gave for nodes which the current version does not list, and asks each
+ * of those nodes for its current payload.
  */
 export function askUnlisted(
   context: DialContext,
@@ -158,7 +162,10 @@ export function askUnlisted(
   );
 }
 
-/** Address book rows for the wanted members, with the addresses at which they answered an introduction. */
+/**
+ * Builds address book rows for the nodes that `isWanted` selects, from the addresses at which they answered a
+ * request for their current payload.
+ */
 export function rowsOfIntroduced(
   { waysIn }: DialContext,
   isWanted: (fingerprint: string) => boolean,

@@ -14,7 +14,8 @@ import type { LinkEffect, LinkFacts, LinkRecord, LinkStep } from './links-contex
 
 // g[impl gossip.duplicate-links]
 export function settleDuplicates(context: LinkFacts, { fingerprint, at }: PeerGreeted): LinkStep {
-  // A retiring link is never chosen as the one to keep, because the peer may have closed it already.
+  // Ignore links that are already about to close. Such a link must never be chosen as the one to keep,
+  // because the peer may have closed it already.
   const isOfPeer = (link: LinkRecord) => link.fingerprint === fingerprint && !link.retiring;
   const links = Object.values(context.links).filter(isOfPeer);
   if (links.length < 2) return nothing;
@@ -56,8 +57,8 @@ export function judgeBoots(context: LinkFacts, { fingerprint, boot, at }: PeerGr
 
 // g[impl gossip.clone]
 /**
- * Records that two processes use one key. Operators get another event only after `identityConflictMs` without
- * a conflict.
+ * Records that two processes use one key. Operators get an event about it, unless the same conflict was
+ * already seen within the last `identityConflictMs`.
  */
 export function noteConflict(
   context: LinkFacts,

@@ -14,8 +14,9 @@ export function greetInviter(context: LinkFacts, event: JoinReached): LinkStep {
 
 // g[impl membership.join-dialled]
 /**
- * Admits an inbound link during a join, if it comes from the invite's leader or from a member that a healed
- * node knew. Any further link is turned away while the join has one.
+ * During a join, admits an inbound link from the leader that the invite names. A node that rejoins after
+ * rebuilding its database admits the members that it knew before. A join uses one link at a time, so further
+ * links are turned away.
  */
 export function admitLeader(context: LinkFacts, event: LinkAccepted): LinkStep {
   const { join } = context;

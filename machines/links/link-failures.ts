@@ -1,6 +1,7 @@
 /**
- * Handles the failures of peer actors. They count against a separate limit for each peer, because a peer's
- * messages must not be able to stop the node.
+ * Handles the failures of peer actors. They count against a separate limit for each peer, and not against the
+ * node's limit of restarts. Otherwise a peer could stop the node by sending messages that crash its peer
+ * actor.
  */
 
 import { closeCodes, linkFailuresMax } from '../../src/node/protocol/index.ts';
@@ -26,8 +27,9 @@ export function closeFailed(context: LinkFacts, actorId: string): LinkStep {
 
 // g[impl membership.supervision]
 /**
- * Closes the links that this actor inherits from a failed links actor, and restarts the timers that forgive
- * link failures. XState cannot hand peer actors or timers over to a replacement.
+ * This actor replaces a links actor that has failed, and XState cannot hand over peer actors or timers. So
+ * this step closes the predecessor's links, and restarts the timers after which a peer's failures no longer
+ * count.
  */
 export function closeInherited({ links, linkFailures }: LinkFacts): LinkStep {
   const timers = linkFailures.map((fingerprint): LinkEffect => ({ do: 'forgive-later', fingerprint }));

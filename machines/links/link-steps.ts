@@ -102,16 +102,16 @@ function claimOf({ seq, termChain }: PeerGreeted): Pick<VersionId, 'seq' | 'term
 }
 
 /**
- * Whether the peer is a member or, on a removed node, one of the members that it still dials. Other peers are
- * former members.
+ * Whether the peer counts as a member. On a node that was itself removed, these are the members that it still
+ * dials. Any other linked peer is a former member.
  */
 function isFellow(context: LinkFacts, fingerprint: string): boolean {
   return isListed(membersToDial(context), fingerprint);
 }
 
 /**
- * After a member's greeting: tells operators, the dial loop and the publisher, and sends the known addresses
- * to the peer.
+ * Handles a member's first hello. It announces the new link to operators, the dial loop and the publisher,
+ * and sends the peer the addresses of other members.
  */
 export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
   const { linkId, fingerprint, at } = event;
@@ -127,8 +127,8 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
   ];
   const claimed = claimOf(event);
   const leads = context.membership?.role === 'leader';
-  // The publisher must hear of the greeting during a takeover too, because it waits for members before the
-  // node leads.
+  // During a takeover the node does not lead yet, but its publisher already runs and waits to hear which
+  // versions the members have.
   if (leads || context.publishes)
     effects.push({
       do: 'publisher',
@@ -139,9 +139,9 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
     effects.push({ do: 'peer', linkId, event: tellOf(context.peerEntries) });
   }
   // g[impl gossip.suspicion]
-  // A greeting withdraws the peer's report of this node's removal, unless the peer is ahead: members greet a
-  // removed node too. If the peer's newer payload lists this node again, that payload clears all such
-  // reports.
+  // If this peer had reported that this node was removed, its greeting cancels that report. The exception is
+  // a peer with a newer payload, because members also greet a node that they have removed. If that newer
+  // payload lists this node, applying it clears all reports of removal.
   if (record.ahead !== undefined || !context.revocationReporters.includes(fingerprint))
     return { changes: {}, effects };
   const revocationReporters = context.revocationReporters.filter((reporter) => reporter !== fingerprint);
@@ -170,8 +170,8 @@ const goOnAboveMs = 10_000;
 
 // g[impl terms.numbers]
 /**
- * Makes the leader republish with a higher number when a member greets with a higher `seq` than the leader's,
- * which it got under another chain of terms.
+ * A member may greet with a higher `seq` than the leader's, which it got from another leader whose versions
+ * were set aside. The leader then republishes its state with a number above the member's.
  */
 function goOnAbove(
   { input, membership }: LinkFacts,
@@ -230,8 +230,8 @@ export function passHints(_context: LinkFacts, { fingerprint, entries }: PeerHin
 
 // g[impl dial.metered]
 /**
- * Offers a surplus link to the tree, which keeps it if it carries payloads. A metered node closes the link in
- * any case.
+ * The dial loop has found that the node does not need its link to this peer. A metered node closes the link
+ * at once. Any other node asks the broadcast tree, which keeps the link if payloads travel over it.
  */
 export function offerSurplus({ input, links }: LinkFacts, { fingerprint }: LinkRetire): LinkStep {
   if (input.metered) {
@@ -243,7 +243,8 @@ export function offerSurplus({ input, links }: LinkFacts, { fingerprint }: LinkR
 }
 
 /**
- * Passes the verdict on a payload to its link, which may have closed while a full disk delayed the judgement.
+ * Passes the applier's verdict on a payload to the link that delivered it. That link may have closed by now,
+ * for example if a full disk delayed the verdict.
  */
 export function passVerdict(context: LinkFacts, event: CandidateJudged): LinkStep {
   const { linkId, outcome } = event;
@@ -293,9 +294,10 @@ export function forgetLink(context: LinkFacts, event: PeerClosed): LinkStep {
 }
 
 /**
- * Whether a closed link needs no immediate redial: it closed with `ok`, or as the duplicate of another link.
- * If the peer closed a duplicate and this node has no other link to it, the peer kept a link to a clone of
- * this node. A redial lets it detect the clone.
+ * Whether a link closed in an orderly way, so that it needs no immediate redial. That is so if it closed with
+ * `ok`, or as the duplicate of another link. There is one exception: the peer closed it as a duplicate, but
+ * this node has no other link to that peer. The peer must then be linked to a clone of this node, and a
+ * redial lets the peer detect the clone.
  */
 function isOrderly({ by, code, fingerprint }: PeerClosed, others: LinkFacts['links']): boolean {
   if (by === 'transport') return false;
@@ -317,8 +319,9 @@ export function endText({ by, code, reason, aborted }: PeerClosed): string {
  */
 export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep {
   const { publishes, membership, input } = context;
-  // A hand-over to this node continues despite reports of its removal. Either its grant has the best rank, or
-  // the grant was withdrawn and the takeover loses anyway.
+  // While the leader hands the grove over to this node, reports of this node's removal are ignored. That is
+  // safe: either this node's grant to lead outranks all others, or the grant was withdrawn and the takeover
+  // will lose anyway.
   const takesHandedOver = publishes && membership?.succession?.next === input.ownFingerprint;
   if (takesHandedOver || !saysRemoved(context, event)) return nothing;
   const reporters = context.revocationReporters.filter((reporter) => reporter !== event.fingerprint);
@@ -326,10 +329,10 @@ export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep 
 }
 
 /**
- * Whether the peer closed the link with a report of this node's removal that still counts. A report is
- * outdated if this node already has a payload with the reported number, because that payload lists the node
- * or was replaced. Numbers from different terms cannot be compared, so a peer that greeted with later terms
- * is always believed.
+ * Whether the peer closed the link saying that this node was removed, and that claim is not outdated. The
+ * claim names the version of the removal. It is outdated if this node has already reached that number,
+ * because the node has then been listed again or the removing payload was replaced. Numbers from different
+ * leaders' terms cannot be compared, so a peer that greeted with a later term is always believed.
  */
 export function saysRemoved(context: LinkFacts, event: PeerClosed): boolean {
   if (event.by !== 'peer' || event.code !== closeCodes.revoked) return false;
@@ -339,13 +342,16 @@ export function saysRemoved(context: LinkFacts, event: PeerClosed): boolean {
   return removedAt > (membership?.version.seq ?? 0) || isAhead(context, links[event.linkId]?.ahead);
 }
 
-/** Forgets the reports of this node's removal that a new payload outdates. */
+/**
+ * When a new payload comes into force, forgets the peers' reports of this node's removal that the payload has
+ * made obsolete.
+ */
 export function forgetRemovalReports(
   { revocationReporters, membership, join, publishes }: LinkFacts,
   { node }: NodeChanged,
 ): LinkStep {
-  // A links actor that has just started keeps the reports of removal that were stored with the current
-  // payload.
+  // A links actor that has just started is hearing of the current payload for the first time. That payload is
+  // not new, so the reports of removal that were stored with it still count.
   const isStarting = membership === null && join === null && !publishes;
   if (isStarting || revocationReporters.length === 0 || node.revoked || node.membership === membership)
     return nothing;
@@ -355,8 +361,8 @@ export function forgetRemovalReports(
 }
 
 /**
- * `members.sought` passes through the links actor, so that it reaches the publisher after the greeting of the
- * last member.
+ * Forwards the dial loop's `members.sought` to the publisher. The event takes this detour so that the
+ * publisher gets it only after the greetings of all members, which also come from the links actor.
  */
 export function passSought(_context: LinkFacts, event: MembersSought): LinkStep {
   return sending({ do: 'publisher', event });

@@ -18,13 +18,16 @@ export interface LinkRecord {
   readonly address: string;
   /** The link's serial number: a link that opened later has a higher one. */
   readonly order: number;
-  /** The peer's boot number, once it said hello. */
+  /** The number that identifies the peer's current process. Null until the peer has sent its hello. */
   readonly boot: string | null;
   /** When the peer's first hello arrived, RFC 3339 UTC. */
   readonly greetedAt: string | null;
   /** The version that the peer's greeting claimed, if it was later than this node's. */
   readonly ahead?: Pick<VersionId, 'seq' | 'termChain'>;
-  /** Set for a former member: the version that removed it, if this node has that payload. */
+  /**
+   * Set if the peer is a former member: the version that removed the peer, provided that this node has its
+   * payload.
+   */
   readonly removal?: VersionId;
   /** The peer's greeting said that the peer may have lost a payload in a crash. */
   readonly recovering?: boolean;
@@ -41,13 +44,15 @@ export interface JoinInProgress {
   readonly actor: RequestActor;
   readonly pin: JoinPin;
   readonly targets: readonly { readonly address: string; readonly fingerprint: string }[];
-  /** The invite's leader dials this node, and is let in. */
+  /** True if the invite says that the leader will dial this node. The trust gate then admits the leader. */
   readonly leaderDials?: boolean;
-  /** For a healed node: the members from which it accepts inbound links. */
+  /**
+   * Set if the node rejoins after rebuilding its database: the members from which it accepts inbound links.
+   */
   readonly callers?: readonly string[];
   /**
-   * The id of the join's open link, or null if it has none. It tells that link from those of the previous
-   * grove, which may still be closing.
+   * The id of the join's open link, or null if it has none. Links of the previous grove may still be closing,
+   * and this id keeps their events out of the join.
    */
   readonly linkId: string | null;
 }
@@ -56,7 +61,10 @@ export interface JoinInProgress {
 export interface LinkMemory {
   readonly links: { readonly [linkId: string]: LinkRecord };
   readonly linksMade: number;
-  /** The last boot numbers of each fingerprint, oldest first. */
+  /**
+   * For each peer's fingerprint, the boot numbers of its latest hellos, oldest first. A boot number
+   * identifies a process, so these reveal two processes that use one key.
+   */
   readonly boots: { readonly [fingerprint: string]: readonly string[] };
   /** Fingerprints that two processes use, and when each conflict was last seen, RFC 3339 UTC. */
   readonly conflicts: { readonly [fingerprint: string]: string };
@@ -68,7 +76,7 @@ export interface LinkMemory {
   readonly linkFailures: readonly string[];
 }
 
-/** The node's place in its grove, which the supervisor decides. */
+/** The node's state of membership. The supervisor decides it, and sends it to the links actor. */
 export interface NodeFacts {
   readonly membership: Membership | null;
   readonly revoked: boolean;
@@ -157,10 +165,10 @@ export function doubtOf({ recovering }: Pick<LinkRecord, 'recovering'>): Pick<Li
 
 // g[impl removal.no-take-over]
 /**
- * Returns the members whose report of this node's removal still counts under the next payload. A payload from
- * another leader, or with a new chain of terms, lists this node anew and so clears all reports. A version
- * that this node publishes as the continuing leader proves nothing, so it drops only the reports of the
- * members that it removes.
+ * Returns the members whose report of this node's removal still counts once `next` is in force. Normally a
+ * new payload that lists this node disproves all such reports. But if this node was the leader and has
+ * published `next` itself in the same term, the payload proves nothing. Then only the reports of members that
+ * it removes are dropped.
  */
 export function removalReportersAfter(
   { revocationReporters, membership }: Pick<LinkFacts, 'revocationReporters' | 'membership'>,

@@ -8,8 +8,8 @@ export type Subscriber = (typeof subscribers)[number];
 
 // Supervisor → links.
 /**
- * The node's place in its grove has changed. `membersRemoved` is present when a payload changed the list of
- * members.
+ * The node's state of membership has changed, for example by a join, a new payload or a removal.
+ * `membersRemoved` is present when a payload changed the list of members.
  */
 export type NodeChanged = {
   readonly type: 'node.changed';
@@ -31,7 +31,10 @@ type LinksClose = { readonly type: 'links.close' };
 export type SupervisorToLinks = NodeChanged | LinksSubscribe | LinksInherit | LinksClose;
 
 // Links → supervisor.
-/** The fields that a step changed, and its events for operators. */
+/**
+ * Tells the supervisor which fields of the links actor's context a step has changed, and which events the
+ * step has for operators.
+ */
 export type LinksChanged = {
   readonly type: 'links.changed';
   readonly changes: LinkStep['changes'];

@@ -1,6 +1,6 @@
 /**
- * The events that tell the links actor's subscribers of a greeted or closed link, and a new subscriber of the
- * open links.
+ * Builds the events that tell other actors (the subscribers) when a link is greeted or closed. A subscriber
+ * that has just started gets such an event for each open link.
  */
 
 import type { LinkEnd, LinkEnded } from '../peer/peer-events.ts';
@@ -30,8 +30,8 @@ const missedBy: { readonly [Name in Subscriber]: (context: LinksContext) => read
 };
 
 /**
- * Tells the subscribers that send their own messages, the reports and the enrolments, that a peer has greeted
- * and its link is usable.
+ * Tells the reports actor and the enrolments actor that a peer has greeted, so that they can begin to send
+ * their messages on its link.
  */
 export function announceGreeted({ links }: LinkFacts, link: Pick<LinkRecord, 'linkId'>): LinkStep {
   return link.linkId in links ? sending(toReports(link), toEnrolments(link)) : nothing;
@@ -60,7 +60,10 @@ function toEnrolments({ linkId }: Pick<LinkRecord, 'linkId'>): LinkEffect {
   return { do: 'enrolments', event: { type: 'link.ready', linkId } };
 }
 
-/** For a restarted tree: reports each link as opened, and has its peer actor repeat the peer's last hello. */
+/**
+ * Brings a restarted broadcast tree up to date. Each link is reported as opened, and its peer actor repeats
+ * the peer's last hello to the tree.
+ */
 function linksAgain({ links }: LinkFacts): LinkEffect[] {
   return Object.values(links).flatMap(({ linkId, fingerprint }): LinkEffect[] => [
     { do: 'tree', event: { type: 'link.opened', linkId, fingerprint, isKnown: false } },

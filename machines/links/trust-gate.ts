@@ -10,8 +10,8 @@ import { callersOf, type LinkEffect, type LinkFacts, type LinkStep } from './lin
 import type { NodeChanged } from './links-events.ts';
 
 /**
- * A member's trust gate. If the leader can change, it admits former members too: a thief of the leader's key
- * may have removed them.
+ * The trust gate of a member. In a grove whose leader can change, the gate admits former members too, because
+ * a thief of the leader's key may have removed them wrongly.
  */
 function trustOf({ members, version, succession }: Membership): TrustSet {
   const trust = { type: 'trust.set' as const, members, seq: version.seq };
@@ -37,7 +37,7 @@ export function followMembers(
 
 /**
  * Sets the trust gate during a join. It admits the invite's leader if the invite says that the leader dials.
- * On a healed node, it admits the members that the node knew.
+ * If the node rejoins after rebuilding its database, it admits the members that the node knew before.
  */
 export function trustInviter({ join }: LinkFacts): LinkStep {
   const members = callersOf(join);
@@ -78,9 +78,10 @@ export function trustLeader({ membership }: LinkFacts): LinkStep {
 
 // g[impl terms.removed] g[impl removal.still-heard]
 /**
- * Sets the trust gate of a removed node. It accepts links from its former fellow members, and dials them
- * every ten minutes, because one of them may have a newer payload. It also admits members that were removed
- * earlier: a thief of the leader's key may have removed them too.
+ * Sets the trust gate of a node that was removed from a grove whose leader can change. The node accepts links
+ * from its former fellow members, and dials them every ten minutes, because one of them may have a newer
+ * payload that undoes the removal. It also admits members that were removed earlier, because a thief of the
+ * leader's key may have removed them too.
  */
 export function trustFormerMembers({ formerMembers, membership }: LinkFacts): LinkStep {
   if (formerMembers.length === 0) return nothing;
@@ -89,8 +90,8 @@ export function trustFormerMembers({ formerMembers, membership }: LinkFacts): Li
 
 // g[impl gossip.stopping]
 /**
- * Closes the trust gate of a stopping node. It refuses with a reason of its own, so that members who dial now
- * do not conclude that they were removed.
+ * Closes the trust gate of a stopping node. Members that dial now are refused with the reason that the node
+ * stops, so that they do not conclude that they were removed.
  */
 export function receiveNobody({ membership }: LinkFacts): LinkStep {
   return setGate({ members: [], seq: membership?.version.seq ?? 0, farewell });

@@ -11,7 +11,7 @@ export interface PeerInput {
   readonly fingerprint: string;
   readonly address: string;
   readonly ownFingerprint: string;
-  /** The process's boot number, decimal digits. */
+  /** The number that identifies this run of the node's process, in decimal digits. */
   readonly boot: string;
   /** The grove's id. It is null while the node joins a grove whose id it does not know yet. */
   readonly groveId: string | null;
@@ -25,8 +25,8 @@ export interface PeerContext extends PeerInput {
   readonly hello: HelloMessage | null;
   readonly aborted: AbortReason | null;
   /**
-   * True once the link is set to close in a moment. Further `peer.retire` events are then ignored, because a
-   * second timer with the same id would outlive the actor.
+   * True once the timer runs that will close the link. Further `peer.retire` events are then ignored. They
+   * would start a second timer with the same id, which would keep running after the actor has stopped.
    */
   readonly isRetiring: boolean;
   readonly closing: { readonly code: number; readonly reason: string };

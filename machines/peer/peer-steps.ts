@@ -44,7 +44,10 @@ function groveOf(hello: HelloMessage | null): string | null {
   return hello === null || hello.grove_id === nilUuid ? null : hello.grove_id;
 }
 
-/** Refuses a hello: sends an `abort` if there is a reason for it, and closes the link. */
+/**
+ * Refuses a hello and closes the link. If the verdict has an abort reason, the peer is first sent an `abort`
+ * with it.
+ */
 export function refuseHello(context: PeerContext, hello: HelloEvent): PeerStep {
   const verdict = judgeTheirHello(context, hello);
   switch (verdict.kind) {
@@ -93,13 +96,17 @@ export function greet({ linkId, fingerprint }: PeerContext, { at, ...hello }: He
 }
 
 /**
- * Passes on a later hello, in which the peer announces its current payload and the push mode that it wants.
+ * Passes a later hello on to the broadcast tree. In it the peer announces its current payload, and whether it
+ * wants new payloads pushed or only announced.
  */
 export function hearAnnouncement({ linkId }: PeerContext, hello: HelloMessage): PeerStep {
   return { changes: { hello }, effects: [{ do: 'tree', event: { type: 'link.heard', linkId, hello } }] };
 }
 
-/** Tells the reports, or a restarted tree, of this link and of the peer's last hello. */
+/**
+ * Tells the reports actor, or a restarted broadcast tree, that this link exists and what the peer's last
+ * hello said.
+ */
 export function introduce({ linkId, fingerprint, hello }: PeerContext, asked?: PeerIntroduce): PeerStep {
   if (hello === null) return nothing;
   return asked?.to === 'reports'
@@ -108,7 +115,10 @@ export function introduce({ linkId, fingerprint, hello }: PeerContext, asked?: P
 }
 
 // g[impl hint.metered]
-/** A metered peer is sent only the addresses that it can use. */
+/**
+ * Sends a message to the peer. If the peer is on a metered line, a `peers` message is first cut down to the
+ * addresses that the peer can use.
+ */
 export function sayToPeer({ hello, ownFingerprint }: PeerContext, { message }: PeerSay): PeerStep {
   if (message.type !== 'peers' || hello?.metered !== true) return sending({ do: 'say', event: message });
   const entries = entriesForMetered(message.entries, ownFingerprint);
@@ -142,8 +152,8 @@ export function refuseCandidate(_context: PeerContext, { outcome }: CandidateJud
 }
 
 /**
- * Closes the link of a removed member. The tree has already sent the payload that removes it, if the peer
- * could verify it.
+ * Closes the link of a removed member. The broadcast tree has already sent that member the payload of its
+ * removal, provided that the member is able to verify it.
  */
 export function revoke(_context: PeerContext, { version }: PeerRevoke): PeerStep {
   return closingWith(closeCodes.revoked, revokedReason(version.seq));

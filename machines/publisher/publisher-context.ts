@@ -16,15 +16,16 @@ export interface PublisherContext {
   current: VersionId | null;
   members: readonly string[];
   /**
-   * True once enough members have reported or the time-out has expired. From then on, only the report of a
-   * newer payload delays publishing.
+   * After a start, the publisher waits for members to report their versions. This is true once enough have
+   * reported or the wait has timed out. From then on, publishing waits only if a member reports a newer
+   * payload.
    */
   settled: boolean;
-  /** Members that reported since the start. */
+  /** The members that have reported their version since the publisher started. */
   heard: readonly string[];
   /**
-   * The members that reported after a crash, in which they may have lost a payload. Their reports count only
-   * once every other member has reported too.
+   * The members that reported their version after a crash, in which they may have lost a newer payload. Their
+   * reports end the publisher's wait only when all other members have reported too.
    */
   recovering: readonly string[];
   /** The newest payload that a member reported. The leader waits for this payload until it is stored here. */
@@ -54,8 +55,9 @@ export function hasHeardEnough(context: PublisherContext): boolean {
 }
 
 /**
- * Whether every other member has reported. Only current members count, because a payload that the leader got
- * back from a peer may have removed one that reported.
+ * Whether every other member has reported its version. Reports of nodes that are no longer members do not
+ * count. That can happen when a restored leader gets a newer payload back from a peer, and that payload
+ * removes a member.
  */
 function hasHeardAll({ members, heard, recovering }: PublisherContext): boolean {
   const reported = [...heard, ...recovering].filter((fingerprint) => isListed(members, fingerprint));
@@ -76,7 +78,10 @@ export function skipsHold(request: PublishRequest): boolean {
   return request.force || accepts(request, 'holding');
 }
 
-/** The queued change that the operator withdraws; undefined if its publish has started or finished. */
+/**
+ * Finds the change that the operator wants to withdraw in the queue. Undefined if publishing it has already
+ * started or finished.
+ */
 export function waitingRequest({ queue }: PublisherContext, event: RequestWithdraw) {
   return queue.find(({ requestId }) => requestId === event.requestId);
 }

@@ -7,9 +7,9 @@
  * members have said which payload they have, and again whenever one claims a newer payload. The wait has a
  * time-out, and an operator can skip it, because the members may be off or may lie.
  *
- * In a large grove a change can need thousands of wrapped keys, which take seconds. Its draft then pauses
- * after each hundred, and the change returns to the head of the queue. There it can be withdrawn or held like
- * any other, and the node serves its links.
+ * In a large grove, a change may have to encrypt the keys of secrets for thousands of readers, which takes
+ * seconds. Drafting then pauses after each hundred keys, so that the node can serve its links. During the
+ * pause the change is back at the head of the queue, where it can be withdrawn or held like any other.
  *
  * What must always hold: changes are published one at a time, each on top of the last; a payload is on the
  * disk before a byte of it is sent; and a refused change uses no number and no signature.

@@ -36,7 +36,10 @@ const base = setup({
       waitingRequest(context, expectType(event, 'request.withdraw')) !== undefined,
   },
   actions: {
-    /** Drafts, signs and stores, and answers with a `PublishDone`. */
+    /**
+     * Drafts the next payload from a change, signs it and stores it. The action answers with a `PublishDone`
+     * event.
+     */
     signAndStore: unprovidedAction<PublishInput>('signAndStore'),
   },
   delays: publisherDelays,
@@ -65,7 +68,7 @@ export const publisherSetup = base.extend({
     ),
     hear: on('member.heard', steps.hear),
     noteSettled: take(() => changing({ settled: true, recovering: [] })),
-    /** Stops waiting for the reported payload, which may never arrive. */
+    /** Stops waiting for the newer payload that a member has reported, because it may never arrive. */
     giveUp: take(() => changing({ heardNewest: null })),
     markOverdue: take(({ queue }) =>
       changing({ queue: queue.map((request) => ({ ...request, isOverdue: true })) }),

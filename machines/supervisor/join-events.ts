@@ -2,8 +2,8 @@
 import type { CandidateJudged, PeerAnswered, PeerClosed } from '../peer/peer-events.ts';
 
 /**
- * A dial succeeded: the links actor greets the peer. `address` is an IP address, also where the invite has a
- * name.
+ * A dial of the join has succeeded, and the links actor should greet the peer. `address` is the IP address
+ * that answered, even if the invite gave a host name.
  */
 export interface JoinReached {
   readonly type: 'join.reached';
@@ -21,7 +21,9 @@ export interface JoinDropped {
 
 export interface ArrivalInput {
   readonly linkId: string | null;
-  /** The part of the payload that the join waits for. */
+  /**
+   * Whether the join waits for the payload to begin arriving, or for the rest of a payload that has begun.
+   */
   readonly part: 'start' | 'rest';
 }
 
@@ -42,5 +44,5 @@ export interface JoinDialled {
 }
 
 export type JoinToLinks = JoinReached | JoinDropped;
-/** Events of the join's link. */
+/** The events about the join's link that the links actor sends to the join. */
 export type ToJoin = JoinDialled | PeerAnswered | CandidateJudged | PeerClosed;

@@ -15,12 +15,12 @@ import type { CandidateJudged, PeerClosed } from '../peer/peer-events.ts';
 export interface JoinFailure {
   readonly address: string;
   /**
-   * The kind of failure: that of a failed dial, an abort reason, the name of a close code, or the reason why
-   * the payload does not fit.
+   * A short name for the failure. It is the kind of a failed dial, an abort reason, the name of a close code,
+   * or the reason why the received payload cannot be used.
    */
   readonly kind: string;
   readonly detail: string;
-  /** The number of the version that does not list this node, if the member named one. */
+  /** If the member refused the join because a version does not list this node, the number of that version. */
   readonly seq?: number;
   readonly isOwnAddress?: true;
 }
@@ -56,8 +56,8 @@ export function joinRefusal(join: FailedJoin): Refusal {
   const has = (...kinds: string[]) => failures.find(({ kind }) => kinds.includes(kind));
   const named = (code: Refusal['code'], message: string): Refusal => ({ code, message, details });
   if (has('below-floor')) return named('requirements_invalid', has('below-floor')?.detail ?? '');
-  // Another key at one of the leader's addresses counts as no answer: the address may be a private one, at
-  // which an unrelated node answers.
+  // If a node with another key answers at one of the leader's addresses, the leader counts as not reached.
+  // The address may be a private one, which belongs to an unrelated node in this network.
   const isLeaderMissed = failures.every(
     ({ kind }) => silentKinds.includes(kind) || kind === 'wrong_fingerprint',
   );
@@ -124,7 +124,7 @@ export function failureOfDial({ kind, code, ...failure }: AddressFailure): JoinF
   return { ...failure, kind: code === null ? kind : closeCodeName(code) };
 }
 
-/** The failure of an address whose node accepted the link, which then closed. */
+/** Describes why the join failed at an address where a link was opened but then closed. */
 export function failureOfEnd(event: PeerClosed): Omit<JoinFailure, 'address'> {
   const { aborted, by, code } = event;
   const detail = endText(event);
@@ -134,7 +134,10 @@ export function failureOfEnd(event: PeerClosed): Omit<JoinFailure, 'address'> {
   return { kind: closeCodeName(code), detail, ...(seq !== null && { seq }) };
 }
 
-/** The join failure for a judged payload; null if the outcome does not end the attempt. */
+/**
+ * Describes why the join cannot use the payload that it received. Null if the applier's outcome does not end
+ * the attempt.
+ */
 export function failureOfVerdict(outcome: CandidateJudged['outcome']): Omit<JoinFailure, 'address'> | null {
   switch (outcome.kind) {
     case 'unfit':

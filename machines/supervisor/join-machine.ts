@@ -1,7 +1,7 @@
 /**
  * One join: it tries the addresses of an invite until one of them sends a payload that makes the node a
- * member. The supervisor then leaves `joining`, which stops this machine. So its only output is the reason
- * for a failure.
+ * member. On success the supervisor leaves its state `joining`, which stops this machine. So the machine
+ * produces an output only when the join fails, and that output is the reason.
  */
 import { assign, enqueueActions, or, sendTo, setup, stateIn } from 'xstate';
 import { joinRetriesMax } from '../../src/node/protocol/index.ts';
@@ -28,8 +28,8 @@ export interface JoinInput {
   /** The leader is dialling this node, and has not connected yet. */
   readonly leaderDials?: boolean;
   /**
-   * If set, an address that refuses the join is not dialled again. A healed member uses this, because it is
-   * not waiting for a new invite to spread.
+   * If set, an address that refuses the join is not dialled again. Such retries normally give a new invite
+   * time to reach all members, which a member that rejoins after rebuilding its database does not need.
    */
   readonly asksOnce?: boolean;
 }
@@ -37,7 +37,10 @@ export interface JoinInput {
 export interface JoinContext extends JoinInput {
   /** The failures so far, at most one for each address. */
   readonly failures: readonly JoinFailure[];
-  /** The number of retries at members that did not know the invite yet. */
+  /**
+   * How often the join has dialled members again that had refused it, perhaps because they did not know the
+   * invite yet.
+   */
   readonly retries: number;
   /** The open link, and the address of the invite that it came from. */
   readonly link: { readonly linkId: string; readonly address: string } | null;
@@ -103,7 +106,8 @@ export const joinMachine = setup({
       const { outcome } = expectType(event, 'candidate.judged');
       const failure = failureOfVerdict(outcome);
       if (failure !== null) enqueue.assign(failLink(context, failure));
-      // The peer actor closes the link of a refused payload itself, with the reason.
+      // If the payload was refused, the peer actor closes the link itself and tells the peer why, so the join
+      // need not close it.
       if (outcome.kind === 'refused') return;
       enqueue.sendTo(toLinksActor, dropped(context, 'this version does not list this node'));
     }),
@@ -133,8 +137,8 @@ export const joinMachine = setup({
     trying: {
       initial: 'choosing',
       after: { joinTimeout: { target: 'failed', actions: 'noteTimeout' } },
-      // The time-outs of the join and of its link measure silence, so progress restarts both by entering
-      // `trying` again.
+      // The join and its link should time out only when nothing arrives. So while a payload keeps arriving,
+      // `trying` is entered again, which restarts both timers.
       on: {
         'link.receiving': { guard: 'awaitsPayload', target: '.linked.awaitingRest', reenter: true },
         'join.dialled': { target: '.linked', actions: 'noteDialled' },

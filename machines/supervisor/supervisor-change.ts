@@ -1,7 +1,7 @@
 /**
- * The supervisor's steps in a change of groves. The node leaves its grove, which the store keeps, and joins
- * or founds the next one. If that fails, it returns to the kept grove. The operator gets one answer, when the
- * node is in either grove.
+ * The supervisor's steps in a change of groves. The node leaves its grove, whose data stay in the store, and
+ * joins or founds the next one. If that fails, it returns to the old grove. The operator gets a single
+ * answer, once the node is in one of the two groves.
  */
 
 import { nothing } from '../step.ts';
@@ -20,9 +20,9 @@ export function changeOf({ changing }: SupervisorContext): GroveChange {
 
 // g[impl membership.instead]
 /**
- * Completes each step during a change of groves. If the step answers the request for the next grove with
- * success, the change ends. If it refuses the request, the refusal is held back until the node has returned
- * to its old grove.
+ * Is applied to every step while the node changes groves, and looks for the answer to the request to join or
+ * found the next grove. A success ends the change. A refusal is held back until the node has returned to its
+ * old grove.
  */
 export function withChangeOfGroves({ changing }: SupervisorContext, step: SupervisorStep): SupervisorStep {
   if (changing == null || 'changing' in step.changes) return step;

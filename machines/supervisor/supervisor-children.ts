@@ -1,13 +1,13 @@
 /**
- * The children that other layers add to the supervisor. The supervisor knows only their names and terms, and
- * nothing of their work.
+ * The children that other layers add to the supervisor. The supervisor knows only their names and their
+ * `ChildTerms`, and nothing of their work.
  *
  * A vital child is replaced at once, like a service, and its failure counts towards the node's limit of
- * restarts. The node can publish and apply versions without the other children, so their failures do not
- * count. But a child that throws at its start must not be replaced in an endless loop. So each of them has
- * its own count of consecutive failures, and is replaced after a pause that doubles with that count. A
- * replacement that works for `restartForgiven` clears the count. Such a child has at most one timer. While
- * the node has given up, neither the child nor its timer runs.
+ * restarts. The node can publish and apply versions without the children that are not vital, so their
+ * failures do not count. But a child that throws at its start must not be replaced in an endless loop. So
+ * each child that is not vital has its own count of consecutive failures, and is replaced after a pause that
+ * doubles with that count. A replacement that works for `restartForgiven` clears the count. Such a child has
+ * at most one timer. While the node has given up, neither the child nor its timer runs.
  */
 import { backOffMs, errorClass, errorText } from '../../src/node/protocol/index.ts';
 import type { ChildHappened, ChildRequest, ChildrenSet, ChildSettled, ChildTerms } from '../child-events.ts';
@@ -41,7 +41,7 @@ export function ofLifetime(lifetime: ChildTerms['lifetime']): Choice {
   return (child) => child.lifetime === lifetime;
 }
 
-/** The children that run together with the services. */
+/** Selects the added children that start and stop together with the node's own actors (the services). */
 export function besideServices({ awaitsCatchUp }: SupervisorContext): Choice {
   return ({ lifetime }) => lifetime === 'always' || (lifetime === 'caught-up' && !awaitsCatchUp);
 }

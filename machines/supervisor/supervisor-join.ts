@@ -32,8 +32,8 @@ export function joinInput({ join }: SupervisorContext): JoinInput {
   const { pin, targets, callers } = join;
   const isRejoin = callers !== undefined;
   const input = { leaderFingerprint: pin.leaderFingerprint, targets, ...(isRejoin && { asksOnce: true }) };
-  // A healed member may know no address at all. Its join then waits to be dialled, because failing at once
-  // would close the link of a member that has dialled in.
+  // A member that rejoins after rebuilding its database may know no address to dial. Its join then waits to
+  // be dialled. If the join failed at once, it would close the link of any member that has dialled in.
   return join.leaderDials === true || targets.length === 0 ? { ...input, leaderDials: true } : input;
 }
 
@@ -125,8 +125,8 @@ export function learnAddresses(
   const { membership, input } = context;
   if (membership === null) return nothing;
   const { groveId, leaderFingerprint, members, version, role } = membership;
-  // A follower also accepts addresses of nodes that it does not list, because it may have missed the version
-  // that adds a new hub.
+  // A node that does not lead also accepts addresses of nodes that are not in its list of members, because it
+  // may have missed the version that added a new hub.
   const rows = configuredRows(event.targets).filter(
     ({ fingerprint }) =>
       fingerprint !== input.ownFingerprint && (role !== 'leader' || isListed(members, fingerprint)),

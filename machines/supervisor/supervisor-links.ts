@@ -91,8 +91,8 @@ export function membersChangedOf({ members, role }: Membership): MembersChanged 
 }
 
 /**
- * Makes the applier drop its waiting payloads. The node keeps the stored payload, because only a newer
- * payload can end the revocation.
+ * On a revoked node, makes the applier drop its queued payloads. The applier is then given the stored payload
+ * again, so that only a newer payload can end the revocation.
  */
 export function restApplier({ membership }: SupervisorContext): SupervisorStep {
   const lost: SupervisorEffect = { do: 'applier', event: { type: 'membership.lost' } };

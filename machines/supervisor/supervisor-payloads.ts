@@ -48,8 +48,8 @@ function received(peer_fp: string, seq: number): SupervisorEffect {
 }
 
 /**
- * Takes a stored payload from a peer into the context, and updates the tree, the links actor, the dial loop
- * and the publisher.
+ * Adopts a payload from a peer that the applier has stored. It updates the context, and tells the tree, the
+ * links actor, the dial loop and the publisher.
  */
 export function takeApplied(context: SupervisorContext, event: PayloadApplied): SupervisorStep {
   const { membership, revokesUs } = event;
@@ -62,14 +62,14 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
     const stored = formerMembers.length > 0 ? [tellTree(membership)] : [];
     return { changes: taken, effects: [...reports, ...stored, tellLinks] };
   }
-  // The publisher must know of this payload, because a leader that got its own payload back from a member
-  // publishes on top of it.
+  // A leader that was restored from a backup gets its own newer payloads back from members. The publisher
+  // must know of such a payload, so that it publishes the next change on top of it.
   const toPublisher: SupervisorEffect = {
     do: 'publisher',
     event: { type: 'membership.changed', membership },
   };
-  // The links actor drops outdated reports of removal too, but the supervisor needs the result now to choose
-  // its next state.
+  // A new payload can make peers' reports of this node's removal obsolete. The links actor drops them too,
+  // but the supervisor cannot wait for that, because its next state depends on them.
   return {
     changes: { revocationReporters: removalReportersAfter(context, membership), ...taken },
     effects: [...reports, ...spread(context, event), toPublisher],
@@ -155,8 +155,9 @@ function spread(context: SupervisorContext, event: PayloadApplied | PayloadPubli
 
 // g[impl removal.sent-nothing-else]
 /**
- * Whether the new version directly follows the previous one. Only then is it sent to a member that it
- * removes: after a gap, it may contain values that were set after the removal.
+ * Whether the new version directly follows the previous one. A removed member is sent the new version only in
+ * that case. If versions were skipped, the new one may contain values that were set after the member's
+ * removal.
  */
 function followsDirectly(
   { membership }: SupervisorContext,
@@ -167,8 +168,8 @@ function followsDirectly(
 
 // g[impl membership.return]
 /**
- * Makes the leader dial the members that it has invited again. A removed node waits up to several minutes
- * between its own dials.
+ * When the leader invites a removed member again, it dials that member at once. Otherwise the member might
+ * take minutes to return, because a removed node dials only rarely.
  */
 function fetchBack({ book }: SupervisorContext, event: PayloadPublished): SupervisorEffect[] {
   const { membersAdded, membership } = event;
@@ -238,7 +239,8 @@ export function reportRejected(_context: SupervisorContext, event: PayloadReject
       event: { type: 'grove.payload-rejected', peer_fp: fingerprint, reason: abortReasonText(reason) },
     },
   ];
-  // A payload with a bad signature must not block its hash, because the genuine payload has the same hash.
+  // Tell the tree not to request a refused payload again, unless it was refused for a bad signature. A
+  // correctly signed copy has the same hash, and must not be blocked.
   if (hash !== '' && reason !== 'signature_invalid') {
     const forMs = event.setAside ? null : refusedPayloadMs;
     effects.push({ do: 'tree', event: { type: 'payload.refused', hash, forMs } });
@@ -281,7 +283,8 @@ export function settleRefusedPublish(context: SupervisorContext, event: PublishR
   const size =
     typeof current_bytes === 'number' && typeof cap_bytes === 'number' ? { current_bytes, cap_bytes } : {};
   const answer = settle(requestId, { ok: false, reason: refusal });
-  // Emit no rejection for a change that only needs a new review: the caller submits it again.
+  // If the change was refused only because it has to be reviewed against a newer version, operators get no
+  // event about a rejection. The caller reviews the change and submits it again.
   const isToReview = refusal.details?.needs_review === true;
   const rejected = { type: 'grove.publish-rejected', reason: refusal.message, ...size, actor } as const;
   const effects: SupervisorEffect[] = isToReview ? [answer] : [{ do: 'emit', event: rejected }, answer];
@@ -308,8 +311,8 @@ export function acceptJump(_context: SupervisorContext, event: JumpAccept): Supe
 }
 
 /**
- * Answers the operator who accepted a parked payload. If the payload could not be stored at first, the answer
- * was already sent.
+ * Answers the operator's request to accept a parked payload. If the first attempt to store that payload
+ * failed, the operator was answered then, and gets no second answer.
  */
 export function settleJump(context: SupervisorContext, { requestId, refusal }: JumpSettled): SupervisorStep {
   if (context.accepting !== requestId) return nothing;

@@ -28,8 +28,9 @@ export function overridesMembers({ change }: Pick<Publish, 'change'>): boolean {
 
 // g[impl removal.no-take-over]
 /**
- * Whether this node is revoked, or some member says so. One report is enough to refuse a takeover, because
- * the operator can override the refusal, whereas a wrong takeover undoes later changes.
+ * Whether this node is revoked, or some member says so. One member's word is enough to refuse a takeover. The
+ * operator can override a wrong refusal, whereas a takeover by a removed node would undo every change since
+ * its removal.
  */
 export function knowsOfRemoval({ revoked, revocationReporters }: SupervisorContext): boolean {
   return revoked || revocationReporters.length > 0;
@@ -76,8 +77,8 @@ export function answersTakeOver({ publishing }: SupervisorContext, event: Superv
 
 // g[impl removal.no-take-over]
 /**
- * Refuses the takeover and the changes behind it, because the node learnt of its removal while it waited for
- * members.
+ * Refuses the takeover and the changes that are queued after it. The node has learnt of its own removal while
+ * it waited for members to report their versions.
  */
 export function refuseAsRemoved({ publishing }: SupervisorContext): SupervisorStep {
   const effects = publishing.map((requestId) => settle(requestId, { ok: false, reason: removedRefusal }));
@@ -97,7 +98,8 @@ export function isNext(membership: Membership | null, ownFingerprint: string): b
 
 // g[impl terms.hand-over]
 /**
- * Takes over a grove that was handed to this node. It first waits for members like a leader after a start.
+ * Takes over a grove that the leader has handed to this node. Like a leader that has just started, the node
+ * first waits for members to report their versions.
  */
 export function takeHandedOver(context: SupervisorContext): SupervisorStep {
   const event: Publish = {

@@ -1,10 +1,10 @@
 /**
- * Makes a node that is in no grove a member, with the enrolment token of its option `join`.
+ * Joins a grove with the enrolment token from the option `join`, if the node is not in a grove yet.
  *
- * The node asks until it is a member, also after a refusal: an operator may still invite it, and nobody may
- * be there to start it again. Each try begins by reading the token, because its file may have a new one by
- * now, and an operator may have made the node a member meanwhile. The token is a secret, so it stays with the
- * provided actions and actors, and is in no context and no event.
+ * The node keeps asking the leader to admit it, even after a refusal: an operator may still invite it, and
+ * there may be nobody on site to restart it. Each try begins by reading the token, because the token's file
+ * may have changed, and an operator may have made the node a member meanwhile. The token is a secret, so it
+ * stays with the provided actions and actors, and is in no context and no event.
  */
 
 import { setup } from 'xstate';
@@ -45,8 +45,8 @@ export type TokenJoinEvent =
 
 export interface TokenWarning {
   /**
-   * The kind of warning. `retry` is only logged, but the other kinds must also reach a program that has no
-   * log.
+   * The kind of warning. A `retry` warning is only logged. The other kinds are also passed to the program
+   * that runs the node, because that program may have no log.
    */
   readonly about: 'unfit' | 'retry' | 'refusal' | 'delay';
   readonly problem: string | null;
@@ -54,8 +54,9 @@ export interface TokenWarning {
 }
 
 /**
- * The node retries quickly for this many refusals, which is about an hour: an operator who watches a machine
- * start admits it within that time. After that, the node retries rarely to save traffic.
+ * The node retries its enrolment quickly until the leader has refused it this many times, which takes about
+ * an hour. An operator who is setting up the machine will admit it within that time. After that, the node
+ * retries rarely to save traffic.
  */
 const eagerRefusalsMax = 60;
 
