@@ -43,7 +43,8 @@ function libraryOf(sodium: Sodium): Ed25519Library {
       const secretKey = Buffer.alloc(secretKeyBytes);
       const seed = seedOf(privateKey);
       sodium.crypto_sign_seed_keypair(Buffer.alloc(publicKeyBytes), secretKey, seed);
-      // Wipe the seed: it lies in Node's shared buffer pool.
+      // Wipe the seed, because its memory is part of Node's shared buffer pool, where other buffers could
+      // expose it.
       seed.fill(0);
       return (message) => {
         const signature = Buffer.allocUnsafe(signatureBytes);

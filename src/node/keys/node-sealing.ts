@@ -1,6 +1,6 @@
 /**
- * X25519 and HMAC of `node:crypto` for secrets, some twenty times faster than plain JavaScript. A test
- * compares the results with those of the plain implementation.
+ * X25519 and HMAC for encrypting the keys of secrets, implemented with `node:crypto`. This is about twenty
+ * times faster than the pure JavaScript implementation, and a test checks that both give the same results.
  */
 import {
   createHmac,

@@ -1,7 +1,7 @@
 /**
  * The signer of the daemon and of the simulation. It verifies with libsodium or OpenSSL. The two libraries
- * differ in which invalid keys they refuse, so the protocol's own checks run first. A test compares both with
- * the plain implementation.
+ * differ in which invalid keys they refuse, so the protocol's own checks of keys and signatures run before
+ * either library. A test compares both with the pure JavaScript implementation.
  */
 import { hash, type KeyObject } from 'node:crypto';
 import type { Signer } from '../ports/signer.ts';
@@ -28,14 +28,15 @@ interface KeyPair {
 }
 
 /**
- * The number of parsed public keys that are cached. It is enough for the reports of all members of a large
- * grove.
+ * The most parsed public keys that are cached. It is enough to verify the reports of all members of a large
+ * grove without parsing a key twice.
  */
 const parsedKeysMax = 2_048;
 
 /**
- * Whether a message is above the default size of a version. Such messages go to OpenSSL: hashing is most of
- * the work on them, and OpenSSL hashes fastest and without a copy.
+ * Whether a message is larger than the default size limit of a payload. OpenSSL signs and verifies such
+ * messages, because hashing is most of the work on them, and OpenSSL hashes fastest and without copying the
+ * message.
  */
 const isLong = (message: Uint8Array) => message.length > payloadBytesMax;
 

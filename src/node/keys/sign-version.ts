@@ -1,7 +1,7 @@
 /**
- * Signs versions of the default size with `@noble/ed25519`. It takes about a millisecond, which a publish can
- * afford. Every node signs reports all day, so those stay with the native library. Ed25519 is deterministic:
- * both give the same signature.
+ * Signs versions with `@noble/ed25519`, unless they exceed the default size limit. A signature takes about a
+ * millisecond, which is acceptable for a publish. Reports are still signed with the faster native library,
+ * because every node signs them all day. Ed25519 is deterministic, so both libraries give the same signature.
  */
 import { hash, type KeyObject } from 'node:crypto';
 import { hashes, sign } from '@noble/ed25519';

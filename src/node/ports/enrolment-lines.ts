@@ -1,4 +1,7 @@
-/** The port between enrolment and gossip, which carries `enrolment` messages over greeted links. */
+/**
+ * The port through which the enrolment code sends and receives `enrolment` messages on the links between
+ * members.
+ */
 import type { EnrolmentMessage } from '../protocol/joining/passed-enrolment.ts';
 
 /** The peer of one link. Each link has its own object. */
@@ -9,8 +12,8 @@ export interface EnrolmentPeer {
 }
 
 /**
- * Hears of peers and their messages. Its methods are called in the middle of an actor's step, and `gone` is
- * the last call for each peer.
+ * Is notified when a peer greets, sends an `enrolment` message, or disconnects. Its methods are called
+ * synchronously, in the middle of an actor's step. `gone` is the last call for each peer.
  */
 export interface EnrolmentListener {
   greeted(peer: EnrolmentPeer): void;

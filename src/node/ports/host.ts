@@ -2,7 +2,10 @@
 import type { MachineFacts } from '../protocol/reports/report-site.ts';
 import type { Result } from '../protocol/types.ts';
 
-/** One turn of the command `run`, for the root helper. `member` is this node's fingerprint. */
+/**
+ * One exchange (turn) of the command `run`, which the node passes on to the root helper. `member` is this
+ * node's fingerprint.
+ */
 export type HelperTurn = {
   readonly id: string;
   readonly turn: number;
@@ -15,9 +18,9 @@ export interface Host {
    * A text that changes when the machine's network interfaces or their addresses change. Cheap; never throws.
    */
   networkState(): string;
-  /** The host name, for reports. */
+  /** The machine's host name, which the node includes in its reports. */
   name(): string | null;
-  /** Where the node listens, for reports. */
+  /** The addresses on which the node listens, which it includes in its reports. */
   addresses(): readonly string[];
   /**
    * Returns the machine's current time zone, as a function from a moment to the milliseconds by which local
@@ -32,8 +35,8 @@ export interface Host {
   /** Debian's name for the processor's architecture. Default: that of this process. */
   architecture(): string;
   /**
-   * Whether the root helper answers. Defaults to `answering`, which also applies to a machine without a
-   * helper.
+   * Whether the root helper answers. The default is `answering`, and a machine without a helper returns that
+   * too.
    */
   helperState(): HelperState;
   /**
@@ -42,8 +45,9 @@ export interface Host {
    */
   diagnoseSelf(): SelfDiagnosis | null;
   /**
-   * Hands a turn of `run` to the root helper. `done` is not called if the turn failed in a way that a
-   * repetition may fix. By default, every turn is refused.
+   * Passes one exchange of the command `run` to the root helper, and calls `done` with the answer. After a
+   * temporary failure, which sending the turn again may fix, `done` is not called. By default, every turn is
+   * refused.
    */
   passRun(turn: HelperTurn, done: (answer: Result<string, string>) => void): void;
   /**
@@ -59,7 +63,10 @@ export interface Host {
  */
 export type HelperState = 'answering' | 'awaited' | 'silent';
 
-/** Lines for an operator, the most important first. Secrets are not hidden yet. */
+/**
+ * The node's diagnosis of itself, as lines of text for an operator with the most important first. The lines
+ * may still contain secrets, which the caller has to hide.
+ */
 export interface SelfDiagnosis {
   readonly facts: readonly string[];
   /** The node's current problems. This may throw the store's errors. */

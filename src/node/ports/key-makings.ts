@@ -1,4 +1,7 @@
-/** Records which operator's key created each token and authorised each other key. */
+/**
+ * Records which operator's key created each token, and which operator's key authorised another operator's
+ * key.
+ */
 
 /**
  * Records that the operator's key with this fingerprint and label created a token, or authorised another key.

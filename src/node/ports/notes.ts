@@ -21,7 +21,7 @@ export function declareNote<Value>(key: string, absent: Value): Note<Value> {
 
 export interface NotesStore {
   note<Value>(note: Note<Value>): Value;
-  /** Replaces the given notes durably in one transaction, and leaves the others. */
+  /** Durably stores new values for the given notes in one transaction. All other notes stay unchanged. */
   keepNotes(...changes: NoteChanges[]): void;
   /**
    * The labels that members had before they were removed or renamed. The node keeps these labels when it
@@ -29,8 +29,8 @@ export interface NotesStore {
    */
   formerLabels(): readonly string[];
   /**
-   * The fingerprint of the key for which an admin of this node chose the label, whatever its letter case;
-   * null if there is none.
+   * If an admin of this node has chosen this label for a key, returns that key's fingerprint, and otherwise
+   * null. The label's letter case is ignored.
    */
   labelChosenFor(label: string): string | null;
   /**

@@ -1,14 +1,17 @@
 /**
- * The part of the store that remembers replaced payloads until the leader and its operator have dealt with
- * them.
+ * The part of the store that remembers payloads which were discarded (replaced), for example by a change of
+ * leader. They are kept until the leader and its operator have dealt with the changes that may have been
+ * lost.
  */
 import type { UndoneChanges } from '../protocol/leaders/undone.ts';
 
 /**
- * - `doubted`, `left-out`: this node replaced the payload, and the leader has not settled it.
- * - `claimed`: this node leads, and has a member's word for the payload.
- * - `undone`: this node led, and found changes of the payload that are not in force.
- * - `closed`: nothing is left to do, or the operator dismissed it.
+ * How far a replaced payload has been dealt with:
+ * - `doubted`, `left-out`: the payload was replaced on this node, and the leader has not given its verdict
+ *   yet.
+ * - `claimed`: this node leads, and a member has reported that the payload was replaced.
+ * - `undone`: this node, as the leader, found that some of the payload's changes are no longer in force.
+ * - `closed`: nothing is left to do, or the operator has dismissed the problem.
  */
 export type ReplacedState = 'doubted' | 'left-out' | 'claimed' | 'undone' | 'closed';
 
@@ -27,7 +30,7 @@ export interface ReplacedRow {
   readonly undone: UndoneChanges | null;
 }
 
-/** A replaced payload that a member has sent to the leader, after its verification. */
+/** A replaced payload that a member has sent to the leader, and that the leader has verified. */
 export interface HandedPayload {
   readonly canonical: Uint8Array;
   readonly signature: string;
@@ -39,8 +42,9 @@ export interface ReplacedStore {
   replacedPayloads(): readonly ReplacedRow[];
   isReplacedClosed(hash: string): boolean;
   /**
-   * Durably inserts or replaces the row with this hash. If `payload` is given, it is set aside in the same
-   * transaction. The number of rows in each state is limited, and the oldest are deleted first.
+   * Durably inserts or replaces the row with this hash. If `payload` is given, the same transaction stores it
+   * among the set-aside versions. The number of rows in each state is limited, and the oldest are deleted
+   * first.
    */
   noteReplaced(row: ReplacedRow, payload?: HandedPayload): void;
 }

@@ -1,6 +1,7 @@
 /**
- * The port for Ed25519 signatures and for keys of secrets. Every implementation follows RFC 8032 strictly: it
- * never accepts small-order or non-canonical keys, or signatures with an unreduced S.
+ * The port for Ed25519 signatures, and for the key agreement that encrypts the keys of secrets. Every
+ * implementation follows RFC 8032 strictly: it never accepts small-order or non-canonical keys, or signatures
+ * with an unreduced S.
  */
 import type { Sealing } from '../protocol/crypto/hpke.ts';
 
@@ -23,8 +24,8 @@ export interface Signer {
    */
   agree(publicKey: Uint8Array): Uint8Array | null;
   /**
-   * A fast library for wrapping the keys of secrets. If it is absent, plain JavaScript wraps them in the same
-   * format.
+   * A fast library for encrypting the key of a secret for each of its readers. If it is absent, a pure
+   * JavaScript implementation produces the same format.
    */
   readonly sealing?: Sealing;
   /** Lowercase hex SHA-256. */

@@ -1,4 +1,7 @@
-/** The part of the store that looks after its own files, and what a member knows after it has healed. */
+/**
+ * The part of the store that looks after the database's files, and the notes that a member keeps after it has
+ * rebuilt (healed) a damaged database.
+ */
 import type { RejoinRoute } from '../protocol/joining/rejoin-route.ts';
 import type { Healing } from '../protocol/reports/report-healing.ts';
 import { declareNote } from './notes.ts';
@@ -8,7 +11,8 @@ export type { Healing, RejoinRoute };
 /** The number of the newest recovery file that was made from this database. */
 export const recordSerialNote = declareNote<number | undefined>('recordSerial', undefined);
 /**
- * How a healed member finds its grove. The note is set until the member has its last confirmed version again.
+ * What a member needs to find its grove again after it has rebuilt its database. The note stays set until the
+ * member has got back the last version that it had confirmed.
  */
 export const rejoinRouteNote = declareNote<RejoinRoute | null>('wayBack', null);
 export const healingNote = declareNote<Healing | null>('healing', null);
@@ -21,33 +25,37 @@ export const lostWritesNote = declareNote<Pick<Healing, 'at' | 'id'> | null>('lo
 export interface StoreCondition {
   readonly disk: 'full' | 'read-only' | null;
   /**
-   * Why the store works on a copy in memory, which ends with the process; null while it writes to its disk.
+   * Why the store cannot write to its disk, or null if it can. While this is set, the store works on a copy
+   * in memory, which is lost when the process ends.
    */
   readonly unwritable: string | null;
   /**
-   * The cause if the store works on a copy in memory because it cannot access its files: denied permission,
-   * or read errors.
+   * Set if the store works on a copy in memory because it cannot access its files. It says whether permission
+   * was denied or reading failed.
    */
   readonly access?: 'denied' | 'unreadable';
   /** The error of the last write of the recovery file; absent after a successful write. */
   readonly unrecorded?: string;
-  /** Damage that was found but has not been healed, as happens on a leader. Null if there is none. */
+  /**
+   * Describes damage to the database that was found but not repaired, as happens on a leader. Null if there
+   * is none.
+   */
   readonly damage: string | null;
   /**
    * Set if `damage` is known only from one failed call, which a temporary read error could also cause. The
    * check of every database page is still to come.
    */
   readonly isUnchecked?: true;
-  /** The damage that the last opening of the store has healed. */
+  /** Describes the damage that was repaired when the store was last opened. Null if there was none. */
   readonly healed: string | null;
 }
 
 export type StoreNews =
-  /** The condition has changed. */
+  /** The result of `condition()` has changed. */
   | 'changed'
   /**
-   * A regular check has found every database page intact. This is the time to run the checks that the store
-   * cannot do itself.
+   * The periodic check has found every database page intact. The listener should now run those checks of the
+   * stored data that the store cannot do itself.
    */
   | 'checked'
   /**

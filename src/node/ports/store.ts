@@ -39,8 +39,8 @@ export interface GroveFloor {
 }
 
 /**
- * A current or former payload. The leader's key is null if the payload was stored by a release that did not
- * yet store keys.
+ * A current or former payload. `leader_key` is null if the payload was stored by an older release of Grove,
+ * which did not store the leader's key.
  */
 export type KeptPayload = Omit<SignedPayload, 'leader_key'> & { readonly leader_key: string | null };
 
@@ -64,17 +64,20 @@ export interface StoredMembership {
   readonly revokedAtSeq: number | null;
 }
 
-/** The values of a node, as rows. */
+/** The param values that apply to this node, in the form in which the store keeps them. */
 export interface FollowedRows {
-  /** This node's own values. */
+  /**
+   * The value that each param has for this node, after values for its groups and for itself have overridden
+   * those of the grove.
+   */
   readonly params: readonly Param[];
   /** The node's label in the form of a param. If this is absent, the stored label stays unchanged. */
   readonly facts?: readonly Param[];
 }
 
 /**
- * One applied or published payload. The store writes membership, history and the params projection in one
- * transaction.
+ * Everything that the store writes for one applied or published payload. The membership, the history and this
+ * node's param values are written in one transaction.
  */
 export interface PayloadCommit extends FollowedRows {
   readonly role: Role;
@@ -87,11 +90,11 @@ export interface PayloadCommit extends FollowedRows {
    * `version.hash`.
    */
   readonly canonical: Uint8Array;
-  /** The typed view of `canonical`. */
+  /** The payload that `canonical` encodes, already parsed. */
   readonly payload?: Payload;
   /**
-   * The typed view of the payload that is in force until this commit. It saves the store from reading that
-   * payload when a chain of terms ends.
+   * The parsed payload that is in force until this commit. The store needs it when the leader changes, and
+   * passing it here saves reading it from the database.
    */
   readonly previous?: Payload;
   readonly signature: string;
@@ -102,11 +105,17 @@ export interface PayloadCommit extends FollowedRows {
    * their dials are refused with `revoked`.
    */
   readonly removedFingerprints: readonly string[];
-  /** The secrets that the removed members could read. */
+  /** The secrets that the removed members were able to read, and may still know. */
   readonly exposures?: readonly Exposure[];
-  /** The secrets that members could read through the groups from which this payload removes them. */
+  /**
+   * For members that this payload removes from groups: the secrets that they were able to read through those
+   * groups.
+   */
   readonly groupExposures?: readonly Exposure[];
-  /** The secrets that leaders and standbys could read through a role that this payload ends. */
+  /**
+   * For leaders and standbys that lose their role with this payload: the secrets that they were able to read
+   * through that role.
+   */
   readonly roleExposures?: readonly Exposure[];
   /** The labels that members lose with this payload, because it removes or renames them. */
   readonly formerLabels?: readonly string[];
@@ -119,8 +128,8 @@ export interface PayloadCommit extends FollowedRows {
    */
   readonly revokesUs: boolean;
   /**
-   * True only when a fork is settled by a payload with the same `seq` and a smaller hash. Otherwise the
-   * commit throws unless it raises the `seq`.
+   * True only if this payload wins a fork: it has the same `seq` as the stored payload, and a smaller hash.
+   * Without this flag, the commit throws unless the payload has a higher `seq`.
    */
   readonly replacesSameSeq: boolean;
   /**
@@ -128,11 +137,14 @@ export interface PayloadCommit extends FollowedRows {
    * Later stored payloads are set aside.
    */
   readonly sharedUpTo?: number;
-  /** The payload that this commit replaces, if the leader has to be told of it. */
+  /**
+   * Set if this commit discards a payload whose changes may be lost, so that the leader has to be told of
+   * that payload.
+   */
   readonly replaced?: { readonly seq: number; readonly hash: string; readonly state: 'doubted' | 'left-out' };
   /**
-   * Set if this is the first payload of a grove that replaces the stored grove. The node then leaves the
-   * stored grove, and keeps this floor for it.
+   * Set if the node is changing groves, and this is the first payload of the new grove. The same commit then
+   * leaves the old grove, and keeps this record of its highest version as rollback protection.
    */
   readonly leaves?: GroveFloor;
   /** On the leader: the operator's request, which is written to the audit log in the same transaction. */
@@ -161,9 +173,9 @@ export interface StoredVersion {
   readonly receivedAt: string;
 }
 
-/** A former payload that the present leader's history leaves out. */
+/** A payload that was once in force on this node, but that is missing from the current leader's history. */
 export interface SetAsideVersion extends StoredVersion {
-  /** Number of the payload that took its place. */
+  /** The number of the payload that replaced this one. */
   readonly untilSeq: number;
 }
 
@@ -178,7 +190,9 @@ export interface ParamRow extends Param {
   readonly version_seq: number;
 }
 
-/** One address of the address book. Hints never replace verified addresses. */
+/**
+ * One address in the address book. An address that was only heard from a peer never replaces a verified one.
+ */
 export type AddressRow = SavedRow['addresses'][number];
 
 export interface PeerRow extends SavedRow {
@@ -192,7 +206,7 @@ export interface ReportRow {
   readonly report: Report;
   /** When the report arrived, by this node's clock, in RFC 3339 UTC. */
   readonly heardAt: string;
-  /** Since when the member has reported its current version, apps and problems. */
+  /** The time since which the member's reports have shown the same version, apps and problems. */
   readonly since: string;
   /** On the leader: the version in the first report that the leader received from this member. */
   readonly firstSeq?: number | undefined;
@@ -264,11 +278,14 @@ export interface GroveRepair {
   readonly lostSeq: number | null;
 }
 
-/** A key that had the right to lead under earlier terms. */
+/** The key of a former leader or standby. */
 export interface LeadingKeyRow {
   readonly fingerprint: string;
   readonly label: string | null;
-  /** The best chain of terms that this key's grants can begin. Null if the key has no grant. */
+  /**
+   * The highest-ranking chain of terms that this key could start by taking over with one of its grants. Null
+   * if the key has no grant.
+   */
   readonly termChain: string | null;
   /** The operator said that the machine with this key is destroyed. */
   readonly isDestroyed: boolean;
@@ -286,22 +303,22 @@ export interface GroveStore extends ReplacedStore, NotesStore {
    */
   commitPayloadUnflushed(commit: PayloadCommit): void;
   /**
-   * Ends the membership in one transaction: deletes the grove's params and history, and stores the
-   * floor.
+   * Ends the membership in one transaction: deletes the grove's params and history, and stores `floor`, the
+   * grove's highest version, as rollback protection.
    */
   leave(floor: GroveFloor): void;
   floor(groveId: string, leaderFingerprint: string): GroveFloor | null;
-  /** This node's own values. */
+  /** The value that each param has for this node. */
   params(): readonly ParamRow[];
-  /** Replaces the rows of this node's values without storing a new payload. */
+  /** Replaces the stored param values of this node without storing a new payload. */
   projectParams(rows: FollowedRows, seq: number): void;
   /** The message of the version with this hash; null unless this node published it with one. */
   messageOf(hash: string): string | null;
   /** Fingerprints of removed members of this grove, with the number of the payload that removed each. */
   formerMembers(): readonly { readonly fingerprint: string; readonly removedAtSeq: number }[];
   /**
-   * The secrets that members could read before they were removed, left a group or lost a role. A removal is
-   * covered only if its secrets were stored with it.
+   * The secrets that members could read before they were removed, left a group or lost a role. A removal
+   * appears here only if the commit that removed the member listed those secrets.
    */
   exposures(): readonly Exposure[];
   /** The stored versions below `beforeSeq`, newest first. */
@@ -310,7 +327,8 @@ export interface GroveStore extends ReplacedStore, NotesStore {
   historyHeads(options: { readonly limit: number; readonly beforeSeq: number }): readonly VersionHead[];
   payloadAt(seq: number): StoredVersion | null;
   /**
-   * A quick test that neither verifies nor parses the version. False means that it certainly has no trial.
+   * Tests quickly whether the stored version may contain a trial, without verifying or parsing it. False
+   * means that it certainly has none.
    */
   mayHaveTrial(seq: number): boolean;
   /** The versions that were set aside, newest first. */
@@ -323,7 +341,10 @@ export interface GroveStore extends ReplacedStore, NotesStore {
    */
   setAsideAt(name: number | string): SetAsideVersion | null;
 
-  /** The keys of the leaders and standbys of past terms that this node saw end. */
+  /**
+   * The keys of the leaders and standbys of past terms. Only terms whose end this node has witnessed are
+   * included.
+   */
   leadingKeys(): readonly LeadingKeyRow[];
   /**
    * Records that the machine with this key is destroyed. The mark lasts until a payload removes the key
@@ -367,8 +388,8 @@ export interface GroveStore extends ReplacedStore, NotesStore {
   /** Events after `since` (exclusive), oldest first. */
   eventsSince(since: string | null, limit: number): readonly StoredEvent[];
   /**
-   * Returns a function that tells who requested a stored version between these two numbers. The answer comes
-   * from the events, so it is known only for versions that this node published.
+   * Returns a function that looks up who requested a version, for the stored versions from `fromSeq` to
+   * `toSeq`. The answer comes from the event log, so it is known only for versions that this node published.
    */
   publishers(
     fromSeq: number,
@@ -389,7 +410,8 @@ export interface GroveStore extends ReplacedStore, NotesStore {
   damaged(): readonly DamagedRows[];
 
   /**
-   * The process before this one did not close the store: a power cut may have taken its unflushed commits.
+   * True if the previous process did not close the store. If a power cut was the cause, commits that were not
+   * flushed yet may be lost.
    */
   readonly wasInterrupted: boolean;
 

@@ -35,8 +35,8 @@ export interface LinkHandler {
    */
   malformed(detail: string): void;
   /**
-   * The payload capacity that limits the size of the peer's lines. If the method is absent or returns
-   * undefined, the default applies.
+   * Returns the grove's size limit for payloads, from which the longest line that the peer may send is
+   * derived. If the method is absent or returns undefined, the default limit applies.
    */
   capacity?(): number | undefined;
   /** The peer has read all waiting bytes. Called only after `send` had to queue some. */
@@ -88,17 +88,20 @@ export interface Link {
    * piece.
    */
   readonly arrivingBytes?: number;
-  /** The size limit of the arriving line. Above the default in a grove with a raised capacity. */
+  /**
+   * The most bytes that the line which is now arriving may have. It is above the default if the grove has
+   * raised its size limit for payloads.
+   */
   readonly arrivingBytesMax?: number;
   /**
-   * The sum of `arrivingBytes` and the sizes of all complete lines of 1 KiB or more, so it grows while a
-   * payload arrives.
+   * A counter that grows while a payload arrives, and that small messages do not affect once they are
+   * complete. It is the sum of `arrivingBytes` and the sizes of all complete lines of 1 KiB or more.
    */
   readonly receivedBytes?: number;
   /**
-   * Queues one line, and adds its newline. If the peer leaves more bytes unread than `bufferedBytesMaxFor`
-   * allows for the longest waiting line, it closes the link as `busy` and returns false. The caller must not
-   * change the line afterwards.
+   * Queues one line, and adds its newline. The caller must not change the line afterwards. If too many queued
+   * bytes are still unread by the peer, the link is closed as `busy` and the call returns false. The limit is
+   * what `bufferedBytesMaxFor` returns for the longest waiting line.
    */
   send(line: Uint8Array): boolean;
   /**
@@ -107,7 +110,10 @@ export interface Link {
    * the link. The method is absent if the link cannot carry files.
    */
   openFiles?(handler: FileHandler): void;
-  /** From now on lines may travel compressed. Call it only when the peer has announced that it reads them. */
+  /**
+   * Allows the link to compress the lines that it sends from now on. Call it only after the peer has
+   * announced that it can read compressed lines.
+   */
   packLines?(): void;
   /**
    * Finishes the stream, gives the peer up to a second to read it, then closes with code and reason.
@@ -150,7 +156,10 @@ export interface DialHandler {
  */
 export type TrustVerdict = null | { readonly code: number; readonly reason: string };
 
-/** How a request for an introduction ended. */
+/**
+ * The result of asking a node for an introduction, in which it sends its current payload without opening a
+ * link.
+ */
 export interface Introduction {
   /** The fingerprint of the node that answered, proved by the handshake. Null if no node answered. */
   readonly fingerprint: string | null;
@@ -184,9 +193,10 @@ export interface LinkTransport {
    */
   probe(target: PeerTarget, done: (isReached: boolean) => void): void;
   /**
-   * Connects to whichever node answers at this address, sends nothing, and reads one line. The connection is
-   * not a link. `done` is called once, unless the returned function cancels the request first. If a `roster`
-   * line comes first, `provenCapacity` decides from it how long the following line may be.
+   * Asks for an introduction: connects to whichever node answers at this address, sends nothing, and reads
+   * one line with that node's current payload. The connection is not a link. `done` is called once, unless
+   * the returned function cancels the request first. If a `roster` line comes first, it is passed to
+   * `provenCapacity`, whose result limits the size of the line that follows.
    */
   askIntroduction(
     address: string,
@@ -194,9 +204,9 @@ export interface LinkTransport {
     provenCapacity?: (fingerprint: string, roster: Uint8Array) => number | undefined,
   ): () => void;
   /**
-   * Answers each node that asks for an introduction and passes the trust gate: it gets the roster, if there
-   * is one, and then the line from `lineFor`. If that line is null, the node is refused. Only one offer can
-   * be active at a time. Returns a function that ends the offer.
+   * Starts answering requests for an introduction. Each asking node that passes the trust gate is sent the
+   * line from `roster`, if that returns one, and then the line from `lineFor`. If `lineFor` returns null, the
+   * node is refused. Only one offer can be active at a time. Returns a function that ends the offer.
    */
   offerIntroductions(
     lineFor: (fingerprint: string) => Uint8Array | null,

@@ -1,7 +1,10 @@
 /**
- * Encrypts secret values at rest: AES-256-GCM with a key in `apps.key` of the data directory, created with
- * the first secret. A sealed text is `s1.KEY.NONCE.DATA` in base64url: the version, the start of the key's
- * hash (to distinguish a wrong key from damage), a random nonce, and ciphertext with tag.
+ * Encrypts secret values at rest with AES-256-GCM. The key is the file `apps.key` in the data directory,
+ * which is created when the first secret is stored.
+ *
+ * An encrypted (sealed) value has the form `s1.KEY.NONCE.DATA`, with its parts in base64url. `s1` is the
+ * format's version. `KEY` is the start of the key's hash, which distinguishes a wrong key from damaged data.
+ * `NONCE` is random, and `DATA` is the ciphertext with its authentication tag.
  */
 import { createCipheriv, createDecipheriv, createHash, type DecipherGCM, randomBytes } from 'node:crypto';
 import { closeSync, constants, fstatSync, lstatSync, openSync, readFileSync, renameSync } from 'node:fs';
@@ -19,8 +22,8 @@ const nonceBytes = 12;
 const tagBytes = 16;
 const keyIdBytes = 6;
 /**
- * Matches only the beginning of a sealed text, because a counted repetition over megabytes of data would
- * overflow the stack.
+ * Matches only the beginning of a sealed text. A regular expression with a counted repetition over the whole
+ * ciphertext, which may have megabytes, would overflow the stack.
  */
 const headPattern = /^s1\.([\w-]{8})\.([\w-]{16})\.(?=[\w-]{22})/;
 
