@@ -1,4 +1,7 @@
-/** Reads the dial loop's address book for operators. Actors read the saved one from the notice board. */
+/**
+ * Reads the dial loop's current address book, so that it can be shown to operators. Actors do not use this:
+ * they read the last saved book from the notice board.
+ */
 import type { SnapshotFrom } from 'xstate';
 import type { supervisorMachine } from '../machines/supervisor/supervisor-machine.ts';
 

@@ -2,8 +2,8 @@
  * The table of the children that other layers add to the supervisor: deploying through its extension, and the
  * daemon with `supervise`.
  *
- * The supervisor's context has only their names and terms. The rows stay here, so that no context or event
- * holds a part or a secret.
+ * The supervisor's context has only each child's name and `ChildTerms`. The rest of each row stays in this
+ * table, so that no context or event refers to the daemon's objects or to a secret.
  */
 import { type AnyActorLogic, type AnyActorRef, enqueueActions } from 'xstate';
 import type { ChildNews, ChildStart, ChildTerms } from '../machines/child-events.ts';
@@ -30,8 +30,8 @@ export function openTable(children: Children) {
 }
 
 /**
- * Adds children to a running node. This is for actors that depend on parts which can only be built once the
- * node exists. `close` stops the children, so that they end before those parts do.
+ * Adds children to a running node. This is for actors that depend on objects which can only be built once the
+ * node exists. Call `close` to stop the children before those objects are closed.
  */
 export function supervise(supervisor: AnyActorRef, rows: Children): { close(): void } {
   const children = addRows(tableOf(supervisor.getSnapshot().context), rows);
@@ -63,7 +63,8 @@ function addRows(table: Table, rows: Children): SupervisorContext['children'] {
   for (const [name, row] of Object.entries<Child>(rows)) {
     const { logic, lifetime = 'always', isVital = false, holdsSecrets = false } = row;
     if (logic === false) continue;
-    // The wrapper runs the clean-up of a callback actor after a throw, which XState does not.
+    // Wrap a callback actor so that its clean-up function also runs when it throws. XState would not call the
+    // function in that case.
     table.set(name, { ...row, logic: 'root' in logic ? logic : actorOfEachSystem(() => logic) });
     terms[name] = { lifetime, isVital, holdsSecrets };
   }

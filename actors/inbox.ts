@@ -71,7 +71,7 @@ export function callbackActor<Event extends EventObject, Input = NonReducibleUnk
 }
 
 export class Inbox {
-  /** A step of the actor has thrown. */
+  /** Whether the actor has thrown while it started or handled an event. */
   hasFailed = false;
   readonly #send: Send;
   readonly #armed = new Set<Timer>();
@@ -97,8 +97,9 @@ export class Inbox {
   }
 
   /**
-   * Runs `read` synchronously. This is for a callback that must return a value to its port, or that builds
-   * the event to send. If `read` throws, the actor fails and the result is null.
+   * Runs `read` at once, without queueing it as a step of the actor. This is for a callback that must return
+   * a value to its port, or that builds the event to send. If `read` throws, the actor fails and the result
+   * is null.
    */
   readNow<Result>(read: () => Result): Result | null {
     try {

@@ -1,4 +1,4 @@
-/** Writes the log's line about an actor that has failed. */
+/** Logs that an actor has failed. */
 import type { AnyActorRef } from 'xstate';
 import type { ActorFailure } from '../machines/index.ts';
 import { resourcesOf } from './per-node.ts';

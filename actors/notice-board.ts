@@ -1,11 +1,13 @@
 /**
- * The facts that the actors of one node share.
+ * The notice board holds the facts that the actors of one node share.
  *
  * An actor that has to react to a change gets an event. But some actors only need a fact at the moment of
- * their own work: the trial's watch judges the members by their reports, and a probe picks a linked peer. An
- * event for each change of such a fact would cost every publish many steps, and reading the owner's context
- * would tie the reader to all of it. So the owner posts the fields that it shares. Each notice has one
- * writer, is immutable, and is posted before the messages of the same step leave.
+ * their own work. For example, a trial is judged by the members' reports, and a probe picks a linked peer. An
+ * event for each change of such a fact would add many steps to every publish. Reading the context of the
+ * actor that owns the fact would make the reader depend on that whole context.
+ *
+ * So the owner posts the fields that it shares as a notice. Each notice has one writer, is immutable, and is
+ * posted before the messages of the same step are sent.
  */
 import type { AnyActorRef } from 'xstate';
 import type { LifeNotice, LinksNotice } from '../machines/notices.ts';

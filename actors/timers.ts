@@ -1,5 +1,6 @@
 /**
- * The only file in `actors/` that sets the clock's timers. No actor's code runs in them: `inbox.ts` says why.
+ * This is the only file in `actors/` that sets the clock's timers. A timer never runs an actor's code
+ * directly, but sends the actor an event. `inbox.ts` explains why.
  */
 import type { AnyActorRef, EventObject } from 'xstate';
 import { sendFrom } from '../machines/index.ts';
@@ -9,7 +10,7 @@ import type { Clock } from '../src/node/ports/index.ts';
 export class Timer {
   readonly #clock: Clock;
   readonly #send: (handle: () => void) => void;
-  /** The timers of the inbox that are set. */
+  /** The timers of the same inbox that are currently set. */
   readonly #armed: Set<Timer>;
   #timeout: unknown = null;
 
@@ -47,7 +48,9 @@ export function raiseLater(clock: Clock, self: AnyActorRef, event: EventObject, 
   return () => clock.clearTimeout(timeout);
 }
 
-/** Yields to the event loop, within a request that has not reached an actor yet. */
+/**
+ * Yields to the event loop. It is for work on an operator's request before the request is sent to an actor.
+ */
 export function nextTurn(clock: Clock): Promise<void> {
   return delay(clock, 0);
 }

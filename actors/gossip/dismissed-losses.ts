@@ -1,5 +1,7 @@
 /**
- * Carries the dismissal of a loss from the leader to the member that had the loss. See `report-healing.ts`.
+ * A member that rebuilds a damaged database may lose local data, and reports this loss. An operator can
+ * dismiss the loss on the leader. This file carries that dismissal back to the member. See
+ * `report-healing.ts`.
  */
 
 import { healingNote } from '../../src/node/ports/index.ts';
@@ -10,8 +12,9 @@ import type { Reporter } from './reporter.ts';
 
 // g[impl healing.dismissed]
 /**
- * On the leader: the ids of the dismissed losses that their members do not yet report as dismissed. They go
- * into the field `dismissed` of the leader's report.
+ * On the leader: the ids of the data losses that an operator has dismissed, but that the affected member
+ * still reports as open. They go into the field `dismissed` of the leader's report, from which the member
+ * learns of the dismissal.
  */
 export function unreportedDismissals(
   { membership, fingerprint, known }: RelayState,
@@ -25,8 +28,9 @@ export function unreportedDismissals(
 }
 
 /**
- * Marks this member's loss as dismissed if the leader's report says so, and returns whether the stored note
- * has changed. A failed write is repeated at the leader's next report.
+ * Marks the data loss of this member's last healing as dismissed, if the leader's report says that an
+ * operator has dismissed it. Returns whether the stored note has changed. A failed write is repeated at the
+ * leader's next report.
  */
 export function noteDismissal({ ports: { store }, log }: Needs<'log', 'store'>, relay: RelayState): boolean {
   return orWarning(log, 'the dismissal of a loss could not be stored', false, () => {

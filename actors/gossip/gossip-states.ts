@@ -1,6 +1,6 @@
 /**
- * The states of a node's tree and reports, for observers outside the actor system. Each is undefined while
- * its actor is being replaced.
+ * Reads the state of a node's broadcast tree and of its reports actor, for observers outside the actor
+ * system. The result is undefined while the actor is being replaced.
  */
 import type { AnyActorRef } from 'xstate';
 import { reportsName, treeName } from '../../machines/index.ts';

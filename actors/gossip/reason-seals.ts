@@ -1,4 +1,6 @@
-/** Seals the reasons of this node's failing apps and configs for the leader. */
+/**
+ * Encrypts the text that says why an app or config of this node fails, so that only the leader can read it.
+ */
 import {
   type AppReason,
   attachedTroublesMax,
@@ -14,8 +16,9 @@ const keptMax = 2 * attachedTroublesMax;
 
 // g[impl report.reason]
 /**
- * Returns a function that seals a reason for the leader, and reuses the seal while the reason is unchanged.
- * Each new seal has new random bytes, which would make every report look changed.
+ * Returns a function that encrypts an app's reason for failing to the leader's key. It reuses the ciphertext
+ * while the reason is unchanged, because encrypting again gives different bytes, which would make every
+ * report look changed.
  */
 export function reasonSeals(
   ports: Pick<GrovePorts, 'signer' | 'random'>,
@@ -30,8 +33,8 @@ export function reasonSeals(
     const reason = JSON.stringify([own, output, ofUndo]);
     const known = kept.get(app);
     if (known?.reason === reason && known.leaderKey === leaderKey) return known.sealed;
-    // Hide the secrets of all apps. The app's own are hidden already, but its command may have printed
-    // another app's file.
+    // Hide the secrets of all apps. This app's own secrets are hidden already, but its command may have
+    // printed another app's file.
     const secrets = secretsOfApps();
     const place = { author: signer.fingerprint, app };
     const hide = (text: string) => hideSecrets(text, secrets);

@@ -18,7 +18,7 @@ interface Reducer<State, Event, Input, Output> {
   readonly id: string;
   begin(input: Input, system?: ReducerScope['system']): ReducerStep<State, Output>;
   step(state: State, event: Event, scope: ReducerScope): ReducerStep<State, Output>;
-  /** Posts the shared part of the state on the notice board. */
+  /** Posts the part of the state that other actors read on the notice board. */
   share?(state: State, scope: ReducerScope): void;
   /**
    * Carries out one output. Like the sends of a statechart, it runs after the step's new state is in force.
@@ -111,8 +111,9 @@ export class NamedTimers {
   }
 
   /**
-   * Call before each event's step. Clears the timer that sent the event, or re-arms it and returns true if
-   * its `longerMs` grants more time.
+   * Call this before each event is handled. If the event comes from a timer whose `longerMs` grants more
+   * time, the timer is set again and the result is true, so the caller skips the event. Otherwise the event's
+   * timer, if it has one, is cleared.
    */
   postpones(event: EventObject): boolean {
     const name = this.#names.get(event);

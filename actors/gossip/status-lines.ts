@@ -1,8 +1,10 @@
 /**
- * Seals the status lines of this node's apps for its reports, and opens those of other members on the leader.
+ * Encrypts the status lines of this node's apps for its reports, and decrypts those of other members on the
+ * leader.
  *
- * A line may change with every check, and sites pay for idle bytes. So changed lines cause at most one report
- * an hour. In between they go along with any report that has another cause, such as the hourly one.
+ * A status line may change with every health check, and sites on metered connections pay for every byte. So
+ * changed lines cause at most one report an hour. In between, they are sent with any report that has another
+ * cause, such as the regular hourly one.
  */
 import {
   hideSecrets,
@@ -25,18 +27,18 @@ export class StatusLines {
   readonly #ports: Pick<GrovePorts, 'clock' | 'signer' | 'random'>;
   readonly #part: () => ReportPart;
   /**
-   * This node's status lines: `printed` is the JSON of what the apps printed, and `lines` has the secrets
-   * hidden for the leader.
+   * This node's status lines. `printed` is the JSON of what the apps printed, and `lines` is the same text
+   * with all secrets hidden, ready to be sent to the leader.
    */
   #own = { printed: noLines, lines: [] as readonly StatusLine[] };
   /**
-   * The lines in the last report, with their seal. Unchanged lines keep that seal, because a new one has new
-   * random bytes and would have to cross every link again.
+   * The status lines in the last report, and their ciphertext. Unchanged lines keep that ciphertext, because
+   * encrypting them again gives different bytes, which would have to cross every link again.
    */
   #reported = { printed: noLines, leaderKey: null as string | null, sealed: null as string | null };
   /** When the lines last caused a report, by the monotonic clock. */
   #causedMs = Number.NEGATIVE_INFINITY;
-  /** A cache of the opened lines of each member, because opening a seal takes about a millisecond. */
+  /** A cache of each member's decrypted status lines, because decrypting them takes about a millisecond. */
   readonly #opened = new Map<string, { readonly sealed: string; readonly lines: readonly StatusLine[] }>();
 
   constructor(ports: Pick<GrovePorts, 'clock' | 'signer' | 'random'>, part: () => ReportPart) {
@@ -60,8 +62,8 @@ export class StatusLines {
   }
 
   /**
-   * Seals the current lines for the report that is being made. Returns null if there are no lines, or if the
-   * leader's key is unknown.
+   * Encrypts the current status lines for the report that is being made. Returns null if there are no lines,
+   * or if the leader's key is unknown.
    */
   sealFor(leaderKey: string | null): string | null {
     const { signer, random } = this.#ports;
@@ -101,8 +103,8 @@ export class StatusLines {
         const lines = this.#part().statusLines();
         const printed = JSON.stringify(lines);
         if (printed === this.#own.printed) return this.#own;
-        // Hide the secrets of all apps. The app's own are hidden already, but its check may have printed
-        // another app's file.
+        // Hide the secrets of all apps. Each app's own secrets are hidden already, but its health check may
+        // have printed another app's file.
         const secrets = this.#part().secrets();
         const shown = lines.map((line) => ({ ...line, text: statusText(hideSecrets(line.text, secrets)) }));
         this.#own = { printed, lines: shown };

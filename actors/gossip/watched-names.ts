@@ -1,9 +1,10 @@
 /**
- * The params that the program around this node follows with `node.watch`, for the node's report.
+ * The params that the embedding program follows with `node.watch`, for the node's report.
  *
- * A program may begin and end watchers in a loop, and each change of the list costs a report on a metered
- * line. So the list grows at once, but shrinks only a few times an hour. In between, the name of an ended
- * watcher stays listed, which does no harm: at worst this node tries a value that it no longer needs.
+ * A program may start and stop watchers in a loop, and each change of the list causes a report, which costs
+ * money on a metered connection. So the list grows at once, but shrinks only a few times an hour. In between,
+ * the params of a stopped watcher stay listed. That does no harm: at worst this node takes part in the trial
+ * of a value that it no longer needs.
  */
 import { watchedNamesMax } from '../../src/node/protocol/index.ts';
 
@@ -13,7 +14,7 @@ const shrinksWithinMs = 60 * 60_000;
 export class WatchedNames {
   /** How many watchers have begun since the start. */
   begunCount = 0;
-  /** The names of each watcher. */
+  /** For each watcher, the names of the params that it watches. */
   readonly #watchers = new Set<readonly string[]>();
   /** The names that reports currently list. Undefined until the first watcher is added. */
   #listed: readonly string[] | undefined;
@@ -41,8 +42,8 @@ export class WatchedNames {
 
   // g[impl trial.watched-names]
   /**
-   * The names to list in a report that is made now. If there are too many, the list has one name more than
-   * the limit, which tells the leader so.
+   * The param names to list in a report that is made now. If there are too many, the list is cut at one name
+   * more than the limit, from which the leader can tell that it is incomplete.
    */
   list(nowMs: number): readonly string[] | undefined {
     if (this.#listed === undefined) return undefined;

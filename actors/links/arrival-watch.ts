@@ -1,6 +1,6 @@
 /**
- * Watches the bytes of a payload arrive over a link, for the join and for the tree. Bytes are counted only
- * while one of the two waits for a payload.
+ * Measures whether a payload is still arriving over a link, so that a joining node and the broadcast tree do
+ * not give up on a slow transfer. Bytes are counted only while one of the two waits for a payload.
  */
 import type { ArrivalInput, LinkReceiving } from '../../machines/supervisor/join-events.ts';
 import type { Clock, Link } from '../../src/node/ports/index.ts';
@@ -17,8 +17,8 @@ import type { Needs } from '../node-resources.ts';
 
 // g[impl membership.join-silent]
 /**
- * An actor that tells the join, once, that its payload is making progress. The join then restarts its
- * time-outs and this actor.
+ * An actor that sends one event to the join machine when the awaited payload is making progress. The join
+ * machine then restarts its time-outs and this actor.
  */
 export function arrivalActor({ links, ports: { clock } }: Needs<'links', 'clock'>) {
   return callbackActor<{ type: string }, ArrivalInput>(({ input: { linkId, part }, sendBack, inbox }) => {
@@ -39,8 +39,8 @@ export function arrivalActor({ links, ports: { clock } }: Needs<'links', 'clock'
 
 // g[impl gossip.ask-one]
 /**
- * Returns a function that tells the timer of a request over this link how many more milliseconds to wait. The
- * answer is 0 when the link is silent.
+ * For a payload that was requested over this link: returns a function to call when the request times out. It
+ * gives the number of milliseconds to wait longer, which is 0 if the link has gone silent.
  */
 export function whileAnswering(link: Link, clock: Clock): () => number {
   const first = countOf(link, clock);
@@ -56,8 +56,9 @@ export function whileAnswering(link: Link, clock: Clock): () => number {
 
 // g[impl gossip.pull]
 /**
- * Like `whileAnswering`, but for a payload that an eager link pushes without a request. It waits only while a
- * line is still arriving. The waits start short and double, so that a graft is hardly delayed on a fast line.
+ * Like `whileAnswering`, but for a payload that an eager link pushes without a request. It grants more time
+ * only while a message is partly received. The waits start short and double, so that a fast connection hardly
+ * delays the request to another peer (the graft).
  */
 export function whilePushing(link: Link, clock: Clock): () => number {
   const sinceMs = clock.monotonicMs();

@@ -1,6 +1,8 @@
 /**
- * This node's part in diagnoses: it asks as the leader, forwards as a hub, and answers as the member. A ping
- * is the first half of a diagnosis. `src/node/protocol/wire/diagnosis.ts` defines the four steps.
+ * In a diagnosis, the leader runs an app's diagnostic command on a member. This node asks if it is the
+ * leader, forwards if it is a hub on the route, and answers if it is that member.
+ * `src/node/protocol/wire/diagnosis.ts` defines the four steps of the exchange. A ping needs only the first
+ * two.
  *
  * What must always hold: a node accepts each step of an exchange only once, in order, with its author's
  * signature, and from its neighbour on the route. So no member can make a hub send anything that the leader
@@ -30,7 +32,7 @@ import type { GroveSystem, NodeParts } from '../system-types.ts';
 import type { Timer } from '../timers.ts';
 import { openRouteRelay } from './route-relay.ts';
 
-/** Runs what the leader asks of this node. */
+/** Runs the diagnosis that the leader has requested on this node. */
 interface DiagnosisSource {
   run(subject: DiagnosisSubject, done: (result: DiagnosisResult) => void): void;
   cancel(): void;
@@ -47,8 +49,8 @@ interface Exchange {
 const exchangesMax = 64;
 const roundTripMs = 10_000;
 /**
- * Time-out for the answer. Together with the challenge's round trip, it stays below the client's time-out of
- * 90 s.
+ * How long a node waits for the result of a diagnosis. Together with the round trip that opens the exchange,
+ * it stays below the 90 s after which the operator's client gives up.
  */
 const answerMs = diagnoseTimeoutMsMax + 18_000;
 
@@ -91,8 +93,8 @@ export function diagnosesActor(
       const reply = (step: DiagnosisMessage['step'], body: string) =>
         send(signDiagnosis(message, step, body, signer));
       note(message);
-      // A ping succeeds as soon as the challenge arrives. The exchange is still completed, so that the nodes
-      // on the route can free its state.
+      // A ping succeeds as soon as the member's first reply, the challenge, arrives. The exchange is still
+      // completed, so that the nodes on the route can forget it.
       if (message.step === 'challenge' && message.app === signOfLife)
         settle(message.id, { ok: false, reason: 'no-app' });
       if (message.step === 'open') reply('challenge', random.uuid());
@@ -139,7 +141,7 @@ export function diagnosesActor(
   });
 }
 
-/** The leader's calls that begin an exchange. */
+/** The calls with which the leader starts a diagnosis or a ping. */
 export function diagnosisCalls({ supervisor, resources: { ports, diagnoses } }: NodeParts) {
   const diagnose: GroveSystem['diagnose'] = (app, route) =>
     new Promise((resolve) => {

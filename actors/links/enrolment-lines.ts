@@ -1,5 +1,6 @@
 /**
- * Hands the `enrolment` messages of the wires to the enrolment service, which lives outside the actor system.
+ * Hands the `enrolment` messages that arrive from peers to the enrolment service, which lives outside the
+ * actor system.
  */
 import { enrolmentsName, sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { EnrolmentHeard, LinkEnded, LinkReady } from '../../machines/peer/peer-events.ts';
@@ -25,8 +26,8 @@ export function enrolmentsActor({ enrolments, links }: EnrolmentNeeds) {
         if (event.type === 'enrolment.heard') return enrolments.heard(linkId, event.message);
         if (event.type === 'link.ended') return enrolments.gone(linkId);
         const link = links.get(linkId);
-        // The enrolment service keeps its peers when this actor is replaced, so the sender is looked up for
-        // each message.
+        // The enrolment service keeps this callback even if this actor fails and is replaced, so look up the
+        // current actor for each message.
         if (link !== undefined)
           enrolments.greeted(link, (message) =>
             sendFrom(system.get(enrolmentsName) ?? self, wireOfLink(system, linkId), message),
@@ -37,7 +38,7 @@ export function enrolmentsActor({ enrolments, links }: EnrolmentNeeds) {
 
 export class WiredEnrolmentLines implements EnrolmentLines {
   readonly grove: EnrolmentLines['grove'];
-  /** The greeted peers, by link id. */
+  /** The peers that have sent their hello, by link id. */
   readonly #peers = new Map<string, EnrolmentPeer>();
   readonly #listeners = new Set<EnrolmentListener>();
 
@@ -61,7 +62,7 @@ export class WiredEnrolmentLines implements EnrolmentLines {
     for (const listener of this.#listeners) listener.greeted(peer);
   }
 
-  /** Passes a peer's message to the listeners. A message that arrives before the greeting is ignored. */
+  /** Passes a peer's message to the listeners. A message that arrives before the peer's hello is ignored. */
   heard(linkId: string, message: EnrolmentMessage): void {
     const peer = this.#peers.get(linkId);
     if (peer !== undefined) for (const listener of this.#listeners) listener.heard(peer, message);

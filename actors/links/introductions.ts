@@ -35,7 +35,8 @@ export function introductionActor(needs: Needs<'work' | 'cache', 'transport' | '
         if (!read.ok || read.value.type !== 'version') return;
         const message = read.value;
         if (!listsBoth(message.payload, signer.fingerprint, fingerprint)) return;
-        // The candidate's `linkId` belongs to no link, so the unknown node gets no answer.
+        // The applier replies over the link that `linkId` names. This id belongs to no link, so the unknown
+        // node gets no reply.
         const candidate: Candidate = { type: 'candidate', linkId: self.id, fingerprint, boot: null, message };
         sendFrom(self, system.get(applierName), candidate);
       };
@@ -57,8 +58,9 @@ export function introductionActor(needs: Needs<'work' | 'cache', 'transport' | '
 }
 
 /**
- * Checks the roster of a node that wants to send a payload above the default size, and returns the capacity
- * that the roster proves.
+ * A node that wants to send a payload above the default size limit first sends a `roster` message, which
+ * proves the grove's raised limit (its capacity). This verifies the roster, and returns that capacity, or
+ * undefined if the proof fails.
  */
 export function capacityOfRoster(
   needs: Needs<'cache', 'signer'>,
@@ -74,8 +76,9 @@ export function capacityOfRoster(
 
 // g[impl dial.introduction]
 /**
- * Offers the version in force to any node that asks, provided that this version lists it. The trust gate
- * alone is not enough, because it may admit former members. Returns a function that ends the offer.
+ * Offers the version in force to any node that asks and that is a member in this version. The transport's
+ * check of the key is not enough, because it may also admit former members. Returns a function that ends the
+ * offer.
  */
 export function offerIntroductions(
   needs: Needs<'cache' | 'log', 'transport' | 'store'>,

@@ -1,6 +1,6 @@
 /**
- * The endpoint as an actor: it accepts inbound links, sets the trust gate of gossip, and reports sleep, clock
- * and network changes.
+ * The QUIC endpoint as an actor. It accepts inbound links, and tells the transport which keys may open a link
+ * (the trust gate). It also reports when the machine has slept, or its clock or network has changed.
  */
 import type { LinkAccepted, LinkReject, TrustSet, WorldChanged } from '../../machines/events.ts';
 import type { ToReports } from '../../machines/gossip-events.ts';
@@ -27,8 +27,8 @@ export function listenerActor(
       let removedAt: ReadonlyMap<string, number> = new Map();
 
       /**
-       * The link that this actor is handing on right now. If the actor fails meanwhile, its clean-up closes
-       * the link, so that the peer dials again.
+       * The new link that this actor is passing to the links actor right now. If this actor fails meanwhile,
+       * its clean-up closes the link, so that the peer dials again.
        */
       let unclaimed: Link | null = null;
 
@@ -50,8 +50,8 @@ export function listenerActor(
       const stopOffering = offerIntroductions(needs, inbox);
       const tellChange = (what: WorldChanged['what']) => {
         tell({ type: 'world.changed', what, ownAddresses: transport.addresses() });
-        // The reports actor is told of a moved clock after sleep too, because a clock that is set forward
-        // looks the same as sleep.
+        // Send `clock.moved` after sleep too, because a clock that was set forward cannot be told apart from
+        // sleep.
         if (what !== 'network')
           sendFrom(self, system.get(reportsName), { type: 'clock.moved' } satisfies ToReports);
       };
@@ -90,8 +90,9 @@ export function listenerActor(
           // blame the peer.
           if (members.length === 0) return { code: closeCodes.ok, reason: 'this node takes no links now' };
           const seq = removedAt.get(fingerprint);
-          // Only a new connection shows that a former member's machine is running. An existing link does not,
-          // because the link of a dead machine stays open until its time-out.
+          // The trust gate is asked about new connections, which have an `address`, and about existing links.
+          // Only a new connection shows that a former member's machine is running, because the link of a dead
+          // machine stays open until it times out.
           if (seq !== undefined && address !== undefined) formerCalled(fingerprint);
           // g[impl terms.removed]
           if (seq !== undefined && admitsFormer) return null;
@@ -101,8 +102,9 @@ export function listenerActor(
         });
       });
 
-      // The clean-up leaves the transport's trust gate in place, so that replacing this actor closes no link.
-      // A stopping node has already closed the gate.
+      // The clean-up leaves the transport's rule on which keys may connect (the trust gate) in place, so that
+      // no link is closed when this actor is replaced. If the whole node is stopping, the gate already
+      // refuses every key.
       return () => {
         stopListening();
         stopOffering();

@@ -1,7 +1,7 @@
 /**
- * Sends the payloads of one link. A slow peer must not make the node queue a line for each version. So while
- * the link has unsent bytes, or the node has no free send slot, the sender holds back one payload, and a
- * newer payload replaces it.
+ * Sends the payloads of one link. A slow peer must not make the node queue a message for each version. So the
+ * sender holds back one payload while the link has unsent bytes, or while too many other links have (see
+ * `SendSlots`). A newer payload replaces the one that is held back.
  */
 
 import type { SendVersion } from '../../machines/peer/peer-events.ts';
@@ -30,15 +30,18 @@ export class PayloadSender {
   // g[impl gossip.one-queued]
   send(wanted: SendVersion): void {
     const held = this.#held;
-    // If the new payload supersedes the held one, the peer never receives the held one. So the new payload is
-    // patched from the held one's base.
+    // The new payload was to be sent as a patch of the held one, which the peer will now never receive. So
+    // send it as a patch of the version on which the held payload was based.
     if (held !== null && wanted.base === held.hash)
       this.#held = { ...held, seq: wanted.seq, hash: wanted.hash };
     else if (held !== null || this.#parts.link.waitingBytes > 0) this.#held = wanted;
     else this.#write(wanted, { needsSlot: true });
   }
 
-  /** Sends the held payload. It is called when the link has drained or a send slot has become free. */
+  /**
+   * Sends the payload that was held back. It is called when the link's buffer is empty or a send slot has
+   * become free.
+   */
   readonly sendHeld = (): void => {
     const held = this.#held;
     this.#held = null;
@@ -46,8 +49,8 @@ export class PayloadSender {
   };
 
   /**
-   * Called before the link closes. The held payload is queued behind the unsent bytes, or is dropped if it
-   * needs a send slot and none is free.
+   * Called before the link closes. A payload that was held back is queued behind the link's unsent bytes. If
+   * it needs a send slot and none is free, it is dropped.
    */
   sendLast(options: { readonly needsSlot: boolean }): void {
     if (this.#held !== null) this.#write(this.#held, options);
@@ -57,8 +60,8 @@ export class PayloadSender {
   #write(wanted: SendVersion, { needsSlot }: { readonly needsSlot: boolean }): void {
     const { link, wire, cache, slots, inbox } = this.#parts;
     const payload = cache.get(wanted);
-    // An old payload may have been evicted from the cache. It can be skipped, because the tree has already
-    // sent its successor to this link.
+    // An old payload may have been evicted from the cache. It can be skipped, because the broadcast tree has
+    // already sent a newer one to this link.
     if (payload === null) return;
     const { line, size } = this.#lineOf(payload, wanted);
     if (needsSlot && !slots.ask(link.id, size, inbox.callback('slot.freed', this.sendHeld))) {
@@ -71,15 +74,15 @@ export class PayloadSender {
   }
 
   /**
-   * The line to send, and its size: a patch from the peer's version if there is one, and otherwise the whole
-   * payload.
+   * The message to send, and its size. It is a patch from the version that the peer holds if such a patch is
+   * available, and otherwise the whole payload.
    */
   #lineOf(payload: CachedPayload, { base, baseSeq = 0 }: SendVersion) {
     const { cache } = this.#parts;
     const patch = base === null ? null : cache.patchFrom({ seq: baseSeq, hash: base }, payload);
     const line = patch ?? payload.line;
-    // After an outage all members catch up together, so a long patch from an older base needs a send slot
-    // like a whole payload.
+    // A long patch from an older version counts as a whole payload when send slots are given out, because
+    // after an outage all members need such a patch at the same time.
     const isLongCatchUp = base !== payload.patch?.base && line.length > announceFirstBytesMax;
     return { line, size: { bytes: line.length, isWhole: patch === null || isLongCatchUp } };
   }

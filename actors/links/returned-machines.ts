@@ -1,6 +1,7 @@
 /**
- * Notices a replaced machine that still runs. Its apps may serve customers and take data, although the grove
- * no longer reaches them. The machine itself cannot report that, so the node that refuses its key does.
+ * Notices that a machine still runs although it was removed and another machine took its label. Its apps may
+ * serve customers and accept data, but get no more changes from the grove. The old machine cannot report this
+ * itself, so the node that refuses its connection does.
  */
 import { declareNote } from '../../src/node/ports/index.ts';
 import {
@@ -38,8 +39,8 @@ export function noteReturnedMachine(
   const isFresh = ({ atMs }: ReturnedMachine) => Math.abs(clock.now() - atMs) < notedEveryMs;
   if (noted.some((one) => one.former === former && isFresh(one))) return false;
   const others = noted.filter((one) => one.former !== former);
-  // If the note is full of recent entries, leave it alone. Otherwise the machines would displace each other
-  // at every attempt.
+  // If the note is full of recent entries, leave it alone. Otherwise each attempt to connect would push
+  // another machine out of the note, and cost a write.
   if (others.filter(isFresh).length >= returnedMachinesMax) return false;
   return orWarning(log, 'the return of a replaced machine could not be stored', false, () => {
     const removed = store.note(lastRemovedNote).findLast(({ fp }) => fp === fingerprint);

@@ -1,6 +1,7 @@
 /**
- * Bounds the payloads that wait in a node's send buffers. A hub that sent a long payload to a thousand
- * members at once would hold a copy for each of them.
+ * Limits how many payloads wait in a node's send buffers. A link needs a *send slot* to queue a payload.
+ * Without that limit, a hub that sent a long payload to a thousand members at once would hold a copy for each
+ * of them.
  */
 import type { Clock, Link } from '../../src/node/ports/index.ts';
 import {
@@ -15,7 +16,10 @@ import type { Timer } from '../timers.ts';
 
 export const waitingPayloadsMax = 32;
 export const waitingBytesMax = 64 * 1_048_576;
-/** While links wait for a slot, the progress of the links that hold one is measured at this interval. */
+/**
+ * While some links wait for a send slot, the node checks at this interval how fast the links that hold a slot
+ * are sending.
+ */
 export const slotLookMs = 30_000;
 
 assert(waitingPayloadsMax * versionLineBytesMax <= waitingBytesMax, 'the whole payloads fit the bytes');
@@ -32,7 +36,7 @@ type Holder = Pick<Link, 'id' | 'waitingBytes' | 'close'>;
 interface Slot {
   readonly link: Holder;
   readonly size: LineSize;
-  /** How often the holder's progress was measured. */
+  /** How many times this link's progress has been checked since it took the slot. */
   looks: number;
 }
 
@@ -50,7 +54,10 @@ export class SendSlots {
     this.#timer = inbox.timer(clock, 'slots.due');
   }
 
-  /** Whether the link may send the line now. If not, `retry` is called when a slot is free for this link. */
+  /**
+   * Whether the link may send a message of this size now. If not, `retry` is called when a slot is free for
+   * this link.
+   */
   ask(linkId: string, size: LineSize, retry: () => void): boolean {
     if (this.#fits(size)) return true;
     this.#queue.set(linkId, { size, retry });
@@ -104,8 +111,9 @@ export class SendSlots {
       for (const { taken, before } of holders) {
         const { link, size } = taken;
         taken.looks += 1;
-        // A line above the default size is judged by its mean rate since it took the slot. Flow control lets
-        // it through in steps of half a window, which can be minutes apart on a slow connection.
+        // For a payload above the default size limit, use the mean rate since the link took its slot, and not
+        // the rate of the last interval. Flow control lets such a payload through in bursts of half a window,
+        // which can be minutes apart on a slow connection.
         const read =
           size.bytes > versionLineBytesMax
             ? { bytes: size.bytes - link.waitingBytes, atMs: taken.looks * slotLookMs }

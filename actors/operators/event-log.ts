@@ -23,9 +23,12 @@ const batchMs = 50;
 const retryMs = 10_000;
 /** The most events that stay in memory while writes fail; the oldest are dropped. */
 const unwrittenMax = 1_000;
-/** Number of stored events that are read at once for a slow reader. */
+/** The number of stored events that are read at once for a subscriber that is behind. */
 const pageMax = 256;
-/** The types of events that show that the log has recorded a stored version. */
+/**
+ * If the log has an event of one of these types with a version's `seq`, that version is not missing from the
+ * log.
+ */
 const typesOfVersion = ['grove.payload-applied', 'grove.joined', 'gap'];
 const timeDigits = 9;
 const countDigits = 4;
@@ -61,8 +64,8 @@ export function createEventLog(parts: {
 
   function schedule(delayMs: number): void {
     const at = clock.monotonicMs() + delayMs;
-    // Keep a timer that fires sooner anyway. While writes fail, new events must not shorten the wait for the
-    // retry either.
+    // Keep a timer that fires sooner anyway. Also keep it while writes fail, so that new events do not
+    // shorten the pause before the next attempt to write.
     if (timer.isSet && (failing || at >= dueAt)) return;
     dueAt = at;
     timer.set(delayMs, flush);
@@ -98,8 +101,8 @@ export function createEventLog(parts: {
     append,
     // i[impl events.answered]
     /**
-     * Marks a gap if the last process stored this version, and died before it had written the version's
-     * event.
+     * The last process may have stored this version, and died before it had written the version's event. In
+     * that case a `gap` event is logged, so that subscribers know that they have missed something.
      */
     noteMissing(version: VersionHead) {
       if (kept.lacks(version)) append({ type: 'gap', seq: version.seq });
@@ -168,7 +171,10 @@ class KeptEvents implements EventSource {
     return stored.length === pageMax ? stored : [...stored, ...this.#unwritten.filter(({ id }) => id > last)];
   }
 
-  /** Whether the log reaches back to the time of this version, and has no event that names it. */
+  /**
+   * Whether the event for this version is missing: the log reaches back to the time when the version was
+   * stored, but no event names it.
+   */
   lacks({ seq, receivedAt }: VersionHead): boolean {
     const storedMs = Date.parse(receivedAt);
     // Allow for one second, because `receivedAt` is rounded down to a whole second.
@@ -219,7 +225,10 @@ class KeptEvents implements EventSource {
   }
 }
 
-/** Sortable ids: milliseconds and a count, both in base 36 of fixed width. */
+/**
+ * Returns a generator of ascending event ids. An id consists of the time in milliseconds and a counter, both
+ * in base 36 and of fixed width, so that ids sort as text.
+ */
 function idSequence(newest: string | null, now: () => number): () => string {
   let lastMs = newest === null ? 0 : Number.parseInt(newest.slice(0, timeDigits), 36);
   let count = newest === null ? 0 : Number.parseInt(newest.slice(timeDigits), 36);

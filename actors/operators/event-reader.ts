@@ -1,4 +1,7 @@
-/** One subscriber of the event log: its position, its backpressure, and the gap of events that it missed. */
+/**
+ * Delivers the event log to one subscriber. It tracks the subscriber's position, pauses while the subscriber
+ * accepts no events (backpressure), and reports missed events as a gap.
+ */
 import type { EventDelivery, StoredEvent } from '../../src/node/ports/index.ts';
 
 /** The event log as a subscriber reads it. */
@@ -36,8 +39,8 @@ export class EventReader {
   constructor(source: EventSource, since: string | null, deliver: (delivery: EventDelivery) => boolean) {
     this.#source = source;
     this.#deliver = deliver;
-    // A killed process may have lost events that it had delivered, so `since` may be ahead of the log. Resume
-    // with the next new event.
+    // A killed process may have delivered events that it never wrote, so `since` may be later than the newest
+    // event in the log. In that case, resume with the next new event.
     this.#cursor = since === null || since > source.newest ? source.newest : since;
     if (since !== null && since !== '' && since < source.oldest && !source.holds(since))
       this.#gapTo = source.oldest;
@@ -100,7 +103,10 @@ export class EventReader {
   }
 
   // i[impl events.unreadable]
-  /** Reports unreadable events to the reader as a gap. */
+  /**
+   * Skips to the end of the log when the log cannot be read, and reports the skipped events to the subscriber
+   * as a gap.
+   */
   #passOver(): void {
     this.#gapTo = this.#source.newest;
     this.#tellGap();
@@ -115,7 +121,8 @@ export class EventReader {
   }
 
   /**
-   * Delivers one event, and before it the gap of lost events. Returns false when the reader accepts no more.
+   * Delivers one event. If events before it were lost, the gap is reported first. Returns false when the
+   * subscriber accepts no more events.
    */
   #pass(event: StoredEvent): boolean {
     const { lostTo } = this.#source;

@@ -1,6 +1,7 @@
 /**
- * Carries members, groups, values, the file record and the secrets that this node can open from a grove
- * without a leader into a new grove.
+ * When a grove has lost its leader, a member can found a new grove from it. This file prepares what the new
+ * grove inherits: members, groups, values, the leader's `FileRecord`, and the secrets that this node can
+ * decrypt.
  */
 import type { Found } from '../../machines/events.ts';
 import {
@@ -26,8 +27,9 @@ export interface CarriedGrove {
 // g[impl secret.prepared]
 /**
  * Prepares the content that a new grove inherits, without side effects. Call it before leaving the old grove,
- * which deletes the members' keys. A refusal means that the new grove cannot be founded. It yields whenever
- * the event loop should have a turn.
+ * because leaving deletes the members' public keys, which are needed to encrypt the secrets for them. A
+ * refusal means that the new grove cannot be founded. The generator yields whenever the event loop should
+ * have a turn.
  */
 export function* carryWork(
   { ports, links, work }: Needs<'links' | 'work', 'store' | 'signer' | 'random' | 'clock'>,

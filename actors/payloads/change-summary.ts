@@ -1,4 +1,4 @@
-/** A change as one line of the audit log. Values of params are not repeated there. */
+/** Describes a change in one line for the audit log. The line names params, but leaves out their values. */
 import type { PublishRequest } from '../../machines/publisher/publisher-events.ts';
 import {
   describeRetry,

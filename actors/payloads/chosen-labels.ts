@@ -1,10 +1,10 @@
 /**
  * The leader's record of the labels that an admin chose.
  *
- * A params file names a site by its label, so the machine with that label gets the site's secrets. But a
- * machine that enrols with a token can influence its label, through its host name or the moment at which it
- * joins, and so could pose as a site that has not joined yet. And if another key had a label before, the file
- * may still list that key's secrets under it.
+ * A params file names a site by its label, so the machine with that label gets the site's secrets. That can
+ * go wrong in two ways. A machine that enrols with a token can influence its label, through its host name or
+ * the moment at which it joins, and so could pose as a site that has not joined yet. And if a label belonged
+ * to another machine before, the params file may still list that machine's secrets under the label.
  *
  * What must always hold: a label is recorded for a key only by an admin's `invite` or `rename`.
  */
@@ -16,8 +16,8 @@ import type { Member, Payload } from '../../src/node/protocol/types.ts';
 // g[impl secret.own-label]
 /**
  * Records the label that an `invite` or a `rename` gives to a key. The change must be valid on top of
- * `before`. Renaming a member to the label that it already has confirms that label, even if another key had
- * it earlier.
+ * `before`. A label that another key had earlier is not recorded for the new key at once. The admin has to
+ * confirm it, by renaming the member to the label that it already has.
  */
 export function noteChosenLabel(
   store: GroveStore,
@@ -34,8 +34,9 @@ export function noteChosenLabel(
 }
 
 /**
- * Returns a function that tells where a member's label came from. It reads the former labels at most once,
- * because a file may give secrets to thousands of members.
+ * Returns a function that tells whether a member's label was chosen by an admin, was reused from a former
+ * member, or has an unknown origin. It reads the former labels at most once, because a params file may give
+ * secrets to thousands of members.
  */
 export function labelOrigins(store: GroveStore): (member: Member) => LabelOrigin {
   let former: ReadonlySet<string> | undefined;

@@ -1,11 +1,14 @@
-/** Reads the notes that a healing leaves in the store, and derives the store's problem codes for reports. */
+/**
+ * Reads the notes that the store keeps after it has rebuilt a damaged database (a healing), and derives the
+ * store's problem codes for reports.
+ */
 import type { GroveFloor, GroveStore } from '../../src/node/ports/index.ts';
 import { declareNote, rejoinRouteNote } from '../../src/node/ports/index.ts';
 import type { StoreCondition } from '../../src/node/ports/store-care.ts';
 
 /**
- * On the leader: the id of the loss that an operator has dismissed for each member, by the member's
- * fingerprint.
+ * On the leader: for each member, by fingerprint, the id of the data loss that an operator has dismissed.
+ * Such a loss can happen when a member rebuilds a damaged database.
  */
 export const dismissedLossesNote = declareNote<{ readonly [fingerprint: string]: string }>(
   'dismissedLosses',
@@ -13,8 +16,9 @@ export const dismissedLossesNote = declareNote<{ readonly [fingerprint: string]:
 );
 
 /**
- * The floor to keep as rollback protection when a healed member leaves before it has found its grove again.
- * It is the last version that the member had confirmed.
+ * A node that leaves a grove keeps the highest version that it held (the floor), as rollback protection. A
+ * member that has rebuilt its database may leave before it has got a payload back. Its floor is then the
+ * version that its recovery file recorded, which this function returns.
  */
 export function floorOfRejoinRoute(store: GroveStore): GroveFloor | null {
   const rejoinRoute = store.note(rejoinRouteNote);
@@ -40,8 +44,8 @@ export function storageCodes(
   return [
     ...(disk === null ? [] : [`disk-${disk}`]),
     ...(access === 'denied' ? ['store-denied'] : []),
-    // This code is also sent together with `store-denied`, because the leader acts on `store-unreadable`, and
-    // `store-denied` only names the cause.
+    // Send `store-unreadable` also when access is denied. The leader acts only on this code, and
+    // `store-denied` just names the cause.
     ...(access === undefined ? [] : ['store-unreadable']),
     ...(damage === null ? [] : ['store-damaged']),
     ...(unrecorded === undefined ? [] : ['record-unwritable']),

@@ -27,8 +27,8 @@ export function lastListing(store: GroveStore, fingerprint: string): LastListing
 }
 
 /**
- * The base version of a recovery or a new grove: `from`, or by default the last version that listed this
- * node.
+ * The version from which a recovery or a new grove takes its content. It is `from`, or by default the last
+ * version that listed this node.
  */
 export function trustedVersion(
   store: GroveStore,

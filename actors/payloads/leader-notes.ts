@@ -1,6 +1,6 @@
 /**
- * What a node notes about leaders when it stores a payload: who made the recovery key, where it is, and
- * whether a removed key leads.
+ * When a node stores a payload, it also keeps notes about the grove's leaders: which of them created the
+ * recovery key, where that key is kept, and whether the current leader is a member that had been removed.
  */
 import type { GroveStore, NoteChanges } from '../../src/node/ports/index.ts';
 import { declareNote } from '../../src/node/ports/index.ts';
@@ -22,7 +22,10 @@ export const removedLeaderNote = declareNote<RemovedLeader | null>('removedLeade
 export const recoveryKeyOriginNote = declareNote<RecoveryKeyOrigin | null>('recoveryKeyOrigin', null);
 export const recoveryKeyPlaceNote = declareNote<RecoveryKeyPlace | null>('recoveryKeyPlace', null);
 
-/** The notes that change when `next` replaces `current`. */
+/**
+ * The changes to the notes on the recovery key and on a removed leader, when the payload `next` replaces
+ * `current`.
+ */
 export function leaderNotes(
   store: GroveStore,
   current: Payload | null,
@@ -63,7 +66,10 @@ export function storedKeyOrigin(store: GroveStore, current: Payload): RecoveryKe
     : (store.note(recoveryKeyOriginNote) ?? recoveryKeyOrigin(...keyInHistory(store, current)));
 }
 
-/** The place of the recovery key as far as the history shows it. */
+/**
+ * Where the recovery key is kept, as far as the stored versions show it: still on the node that created it,
+ * moved off that node, or unknown.
+ */
 export function keyPlaceInHistory(store: GroveStore, current: Payload): RecoveryKeyPlace {
   return hasUsedRecoveryKey(current) ? 'out' : placeOfNewKey(...keyInHistory(store, current));
 }

@@ -23,15 +23,15 @@ import type { RollCall } from './roll-call.ts';
 import { rollCallNote } from './roll-call.ts';
 
 /**
- * Set if this leader's database is a copy and no member has greeted the leader since. The value is the
- * version that the copy held.
+ * Set if this leader's database is a copy, and no member has sent the leader a hello since. The value is the
+ * number of the version that the copy held.
  */
 export const copiedSeqNote = declareNote<number | null>('copiedSeq', null);
 
 /**
- * Set if the database is a copy, with the version that it held. `isOutdated` means that the original has
- * published later versions. The leader was then duplicated and not moved, so keys and tokens have to be
- * suspended.
+ * Set if the database is a copy. `seq` is the version that it held when it was copied. `isOutdated` means
+ * that the original node has published later versions, so the leader was duplicated and not moved. The
+ * original may have revoked operator keys and tokens since, so the copy has to suspend them.
  */
 export const copyNote = declareNote<{ readonly seq: number; readonly isOutdated?: true } | null>(
   'copy',
@@ -41,7 +41,8 @@ export const copyNote = declareNote<{ readonly seq: number; readonly isOutdated?
 // g[impl leader.copied]
 /**
  * Marks a copied database as outdated when a peer sends a later version that was signed with this node's own
- * key. A healed node is exempt: it also gets its own versions back from peers, but it has lost no revocation.
+ * key. A node that has rebuilt its database from its recovery file is exempt. It also gets its own versions
+ * back from peers, but it has not missed any revocation of an operator's key or token.
  */
 export function outdatedCopyNotes(
   { store, signer }: Pick<GrovePorts, 'store' | 'signer'>,
@@ -54,9 +55,11 @@ export function outdatedCopyNotes(
 
 // g[impl leader.restored-alone] g[impl leader.copied]
 /**
- * Returns why the guard `holding` applies, or null if it does not. It applies while the leader's version
- * `seq` is still the one from its backup or copy, the grove has other members, and nothing has ended the
- * guard.
+ * The guard `holding` stops a restored or copied leader from publishing before it has heard from a member.
+ * Returns whether the guard applies because of a restore or of a copy, or null if it does not apply.
+ *
+ * It applies while the leader's version `seq` is still the one from the backup or copy, the grove has other
+ * members, and neither a member's hello nor an operator has ended the guard.
  */
 export function aloneAfter(
   store: GroveStore,
@@ -73,8 +76,9 @@ export function aloneAfter(
 }
 
 /**
- * Ends the guard `holding` for good. Publishing a version ends it without this call, because the new number
- * is higher than the backup's.
+ * Ends the guard `holding` for good, so that a restored or copied leader may publish without having heard
+ * from a member. Publishing a version ends the guard without this call, because the guard applies only to the
+ * version from the backup or copy.
  */
 export function endHolding(store: GroveStore): void {
   const rollCall = store.note(rollCallNote);
@@ -84,8 +88,9 @@ export function endHolding(store: GroveStore): void {
 }
 
 /**
- * Returns the function to call at each greeting. The first greeting from any member ends the guard `holding`,
- * and this is stored so that it survives a restart.
+ * Returns the function to call whenever a peer sends its hello. The first hello from any member ends the
+ * guard `holding`, which stops a restored or copied leader from publishing. This is stored, so that it
+ * survives a restart.
  */
 export function greetingRecorder({ ports: { store }, log }: Needs<'log', 'store'>) {
   let isDone = false;
@@ -102,8 +107,8 @@ export function greetingRecorder({ ports: { store }, log }: Needs<'log', 'store'
 
 // g[impl removal.told-alone]
 /**
- * Whether some linked member follows this leader. A member with a newer version does not count, because
- * members also greet a removed node and keep its link for a moment.
+ * Whether some linked member still accepts this node as its leader. A member with a newer version does not
+ * count: it may have removed this node, and would still send it a hello and keep the link for a moment.
  */
 export function isFollowed(notices: Readonly<Notices>): boolean {
   return greetedMembers(notices).some(({ ahead }) => !isAhead(notices.supervisor, ahead));

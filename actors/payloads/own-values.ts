@@ -1,4 +1,7 @@
-/** The rows of a payload that this node's apps can follow: the node's own values and its label. */
+/**
+ * Derives from a payload the database rows that this node's apps read: the node's label, and the value of
+ * each param as it applies to this node, including values set on the node or its groups.
+ */
 import type { FollowedRows } from '../../src/node/ports/index.ts';
 import {
   changedSecrets,
@@ -12,9 +15,9 @@ import type { GrovePorts } from '../grove-ports.ts';
 
 // g[impl levels.removal]
 /**
- * Returns the rows to store with a payload, and the names of the rows that change. A node that the payload
- * removes keeps its old rows: the payload no longer has that node's own values or groups, and the grove-wide
- * values were never meant for it.
+ * Returns the rows of params to store with a payload, and the names of those that change. If the payload
+ * removes this node, the node keeps its old rows. Such a payload no longer has the values that were set on
+ * the node or its groups, and the grove-wide values were never meant for it.
  */
 export function nextRows(
   { store, signer: { fingerprint } }: Pick<GrovePorts, 'store' | 'signer'>,
@@ -56,8 +59,9 @@ function labelIn(payload: Payload | null, fingerprint: string): string | undefin
 
 // g[impl levels.after-upgrade]
 /**
- * Rewrites this node's rows from the payload when the store is opened. The database may hold the grove-wide
- * values in place of this member's own, because the store's repair does not know which member this node is.
+ * Rewrites this node's rows of params from the payload when the store is opened. A repair of the store may
+ * have written the grove-wide values in place of those set on this member, because the store does not know
+ * which member this node is.
  */
 export function restoreOwnRows(
   { store, signer }: Pick<GrovePorts, 'store' | 'signer'>,

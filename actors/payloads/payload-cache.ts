@@ -17,11 +17,14 @@ import {
 import type { JsonObject, Payload, VersionId } from '../../src/node/protocol/types.ts';
 import type { PatchBase, PayloadWork } from './payload-work.ts';
 
-/** Room for the newest payload, its predecessor, both sides of a fork, and some candidates. */
+/**
+ * The most payloads that are cached. This is room for the newest payload, its predecessor, both sides of a
+ * fork, and some received payloads that are still being judged.
+ */
 const cachedMax = 8;
 /**
- * This many payloads are kept even above `cachedBytesMax`: the payload in force, its predecessor and a
- * candidate.
+ * This many payloads are kept even above `cachedBytesMax`: the payload in force, its predecessor, and one
+ * received payload that is still being judged.
  */
 const cachedMin = 3;
 const cachedBytesMax = 8 * 1_048_576;
@@ -33,7 +36,7 @@ const catchUpsMax = 16;
 const catchUpBytesMax = 8 * 1_048_576;
 
 interface PatchLine {
-  /** Hash of the payload it patches. */
+  /** The hash of the payload to which the patch applies. */
   readonly base: string;
   readonly line: Uint8Array;
 }
@@ -87,7 +90,8 @@ export function createPayloadCache(
 
   /**
    * Caches and returns the patch from the previous payload to this one, if the patch is shorter than the
-   * payload. `received` is the patch line that a peer sent, which is reused if its base fits.
+   * payload. `received` is the patch that a peer sent, which is reused if it applies to the same previous
+   * payload.
    */
   function patch(payload: CachedPayload, previous: VersionId, received?: PatchLine): PatchLine | null {
     const base = entries.get(previous.hash);
@@ -120,9 +124,12 @@ export function createPayloadCache(
   }
 
   /**
-   * Finds a patch's base in the history. A patch tells the peer that this node has replaced the base too, and
-   * reports it if necessary (see `replacedBy`). So a payload that was set aside or merely verified must not
-   * serve as a base. The base is not cached, because it would evict newer payloads.
+   * Looks in the history for the payload from which a patch is to be made. It is not put into the cache,
+   * because it would evict newer payloads.
+   *
+   * A peer that receives a patch assumes that this node had the base in force too, and leaves it to this node
+   * to tell the leader if the base was lost (see `replacedBy`). So a payload that was set aside, or verified
+   * but never applied, must not serve as a base.
    */
   function findBase({ seq, hash }: VersionId): PatchBase | null {
     const stored = store.payloadAt(seq);
@@ -169,8 +176,8 @@ export function patchBaseOf({ hash, canonical, signed }: CachedPayload): PatchBa
 }
 
 /**
- * A payload in the cache. Its typed view and its line are computed on first use, because most payloads are
- * forwarded as patches, and some are invalid.
+ * A payload in the cache. Its typed form and its encoded `version` message are computed on first use, because
+ * most payloads are forwarded as patches, and some are invalid.
  */
 export class CachedPayload {
   readonly hash: string;
@@ -216,8 +223,9 @@ export class CachedPayload {
   }
 
   /**
-   * The `roster` line, which proves the grove's capacity to a node that knows neither that capacity nor this
-   * member. Null if the payload fits the default size.
+   * The `roster` message to send before a payload above the default size limit. It proves the grove's raised
+   * limit to a node that knows neither that limit nor this member. Null if the payload fits the default
+   * limit.
    */
   get roster(): Uint8Array | null {
     const { leader_key } = this.signed;

@@ -83,8 +83,9 @@ export function workWithin(limits: PayloadLimits): PayloadWork {
 }
 
 /**
- * Caches the fingerprint of each key, because hashing a key costs more than recognising a known report. The
- * cache is cleared when it is full, which only the keys of strangers can cause.
+ * Caches the fingerprint of each report's key, because hashing the key would be the main cost of handling a
+ * report that is already known. The cache is cleared when it is full. It has room for all members, so only
+ * the keys of non-members can fill it.
  */
 function cachedAuthors(keysMax: number): PayloadWork['authorOf'] {
   const authors = new Map<string, string>();

@@ -1,6 +1,7 @@
 /**
- * Wraps the keys of secrets in short steps before a change of a large grove is drafted. Doing it at once
- * takes a fifth of a second for a thousand members, during which the node would answer nobody.
+ * Encrypts (wraps) the keys of secrets for each member in short steps, before a change of a large grove is
+ * drafted. Doing it all at once takes a fifth of a second for a thousand members, during which the node would
+ * answer nobody.
  */
 import {
   fillKeyCache,
@@ -21,8 +22,8 @@ import { leaderSealer } from './secret-sealer.ts';
 const keysPerTurn = 100;
 const sharedTurnMembersMax = 500;
 /**
- * The limit on how often the work for a preview starts over. It does so whenever another version is published
- * meanwhile.
+ * Preparing the keys for a preview starts over whenever another version is published meanwhile. This limits
+ * the number of such rounds.
  */
 const roundsMax = publishQueueMax;
 
@@ -71,9 +72,11 @@ export function* keysForPreview(
 }
 
 /**
- * Wraps the keys for a takeover that overrides the members. The publisher never pauses such a takeover, so
- * this is done before it is requested. No peer can prolong the work: it is done once, and the new keys are
- * then reserved for whichever payload is in force.
+ * Wraps the keys of secrets for a takeover that goes ahead whatever the members say, such as one with the
+ * recovery key. The publisher never pauses such a takeover, so the keys are prepared before it is requested.
+ *
+ * A peer cannot prolong this work by sending new versions. The work is done only once, and the new keys are
+ * then reserved for whichever payload is in force at the end.
  */
 export function* keysForOverride(
   needs: KeyNeeds,
@@ -107,8 +110,8 @@ function* prepareOn(
   if (secretsCount * (current.members.length + proved.length) <= keysPerTurn) return { hasPaused: false };
   openReserve(current, earlier);
   const { signer, clock } = ports;
-  // Remember each member's public key, because reports may change between the steps, and a step needs the
-  // same keys that its plan saw.
+  // Remember each member's public key. New reports may arrive between the steps, and each step has to use the
+  // public keys with which it was planned.
   const seen = new Map<string, string | null>();
   const keyAsPlanned = (fingerprint: string) => {
     const key = seen.get(fingerprint) ?? reportedKey(fingerprint);
@@ -117,8 +120,8 @@ function* prepareOn(
   };
   const sealer = leaderSealer(ports, current, keyAsPlanned, proved);
   let hasSteps = false;
-  // The keys are planned in the draft's order: it first gives the current grove key to the members that lack
-  // it, and only then replaces that key if it is exposed.
+  // Plan the keys in the order in which the draft needs them. The draft first gives the current grove key to
+  // the members that lack it. Only then does it replace that key, if a former member may know it.
   for (const isRenewed of new Set([false, leavesOut]))
     for (const step of planKeys(current, change, sealer, keysPerTurn, isRenewed)) {
       yield;

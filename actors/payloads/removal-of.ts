@@ -7,9 +7,9 @@ import { previousSeqs } from './stored-history.ts';
 
 // g[impl removal.sent-nothing-else]
 /**
- * The version that removed a member, to send as proof. `seq` is the first stored payload without the member.
- * Null if this node missed the preceding version: the removal may then be older, and the payload could leak
- * later values.
+ * Finds the version that removed a member, which is sent to that member as proof. `seq` is the number of the
+ * first stored payload without the member. Returns null if this node missed the version before it. The member
+ * may then have been removed earlier, and the payload could reveal values from after its removal.
  */
 export function removalOf(
   { store }: Pick<GrovePorts, 'store'>,
@@ -24,8 +24,8 @@ export function removalOf(
     if (before === null || removal === null) return null;
     const [was, is] = [payloadView(before.signed.payload), payloadView(removal.signed.payload)];
     const lists = ({ members }: Payload) => members.some(({ fp }) => fp === fingerprint);
-    // A restored leader may have signed `seq - 1` twice, so check that the removal builds on the stored
-    // payload.
+    // A leader that was restored from a backup may have signed two different versions with the number
+    // `seq - 1`. So check that the removal builds on the one that is stored here.
     const isNext = isNextVersion(was, is) && judgeDescent(was, before.version.hash, is) !== 'left-out';
     return isNext && lists(was) && !lists(is) ? removal.version : null;
   });

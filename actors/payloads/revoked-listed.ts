@@ -1,9 +1,9 @@
 /**
- * Guards secrets against members that were revoked in a former grove, but are listed in the grove that was
- * founded from it.
+ * A grove that is founded from an older version of a former grove may list members again that were revoked
+ * after that version. This file keeps new secrets from reaching them by accident.
  *
- * Only a node that held the revocation knows of this. It keeps a note and reports the problem
- * `revoked-listed`, and the leader then raises a guard at the next secret. Once such a member has received a
+ * Only a node that held the revoking version knows of this. It keeps a note and reports the problem
+ * `revoked-listed`, and the leader then refuses the next secret with a guard. If such a member has received a
  * new secret, an operator must have accepted that guard, so the member is no longer reported.
  */
 
@@ -38,8 +38,9 @@ export function revokedListed(membersBack: MembersBack | null, payload: Payload)
 
 // g[impl membership.back-guarded]
 /**
- * Raises the guard `revoked-listed` if this node or a member's report knows of such a member. A report does
- * not say who it is, so the report is ignored once a removal or a new secret has followed it.
+ * Raises the guard `revoked-listed` if this node, or a member's report, knows of a listed member that was
+ * revoked in the former grove. A report does not name that member. So the report is ignored once the leader
+ * has removed any member or published a new secret since, because either may have settled the matter.
  */
 export function refuseWhileListed(
   { ports: { store }, reportOf }: Needs<'reportOf', 'store'>,

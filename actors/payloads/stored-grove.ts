@@ -1,6 +1,6 @@
 /**
- * Reads the grove in the store: at the start, after a healing, and when the node returns to it after a failed
- * change of groves.
+ * Reads the node's grove from the store. This happens at the start, after a damaged database was rebuilt, and
+ * when the node returns to its grove because it failed to join or found another one.
  */
 import type { EventObject } from 'xstate';
 import type { GroveResume, StoreReopened } from '../../machines/events.ts';
@@ -59,7 +59,10 @@ export function reopenStoreActor(needs: StoredNeeds) {
   });
 }
 
-/** Leaves out a row that has only a label. It has no address, so the dial loop does not need it. */
+/**
+ * Leaves out a row of the address book that has only a label. The dial loop does not need a peer that has no
+ * address and was never seen.
+ */
 function knownRow({ label: _label, ...row }: PeerRow): Omit<PeerRow, 'label'>[] {
   return row.addresses.length > 0 || row.lastSeenAt !== null || row.lastConnectedAt !== null ? [row] : [];
 }

@@ -29,7 +29,8 @@ export function verifyCandidate(
     const patch =
       cached === null || previous === null ? null : cache.patch(cached, previous, patches.get(payload));
     // g[impl membership.join-hostile]
-    // Look up the floor only after a valid signature: a forged payload could name any grove.
+    // Look up the highest version that this node held in the payload's grove (the floor) only if the
+    // signature is valid, because a forged payload could name any grove.
     const floor = previous === null && signatureValid ? floorOf(store, payload) : null;
     return {
       type: 'candidate.verified',
@@ -55,7 +56,8 @@ export function floorOf(store: GroveStore, payload: VerifyInput['message']['payl
   const succession = readSuccession(payload);
   if (typeof grove_id !== 'string' || !isUuid(grove_id) || typeof leader_fp !== 'string' || !succession.ok)
     return null;
-  // During `join --instead` the old grove is still in the store.
+  // During `join --instead` the old grove is still in the store and has no stored floor yet, so its version
+  // in force counts as a floor too.
   const current = currentFloor(store);
   const floors = beginnersOf(leader_fp, succession.value).flatMap((beginner) => {
     const isHeld = current?.groveId === grove_id && current.leaderFingerprint === beginner;
@@ -69,8 +71,8 @@ export function floorOf(store: GroveStore, payload: VerifyInput['message']['payl
 
 // g[impl terms.who-may-sign]
 /**
- * Returns a function that checks whether a payload's leader was granted its term. It remembers the last valid
- * chain of terms, because all payloads of a term carry the same chain.
+ * Returns a function that verifies the chain of signed grants that gives a payload's leader the right to
+ * lead. It remembers the last valid chain, because all payloads of one leader's term carry the same chain.
  */
 function termsVerifier(verify: Parameters<typeof verifyTerms>[3]) {
   let proven = '';

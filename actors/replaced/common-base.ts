@@ -1,11 +1,14 @@
 /**
- * Finds the last payload on which a replaced payload and the leader's history both build.
+ * Finds the last payload on which both a replaced payload and the leader's history build, like a merge base
+ * in git.
  *
- * Comparing the two sides gives the right result only with exactly that payload as the base. With a later
- * base, the changes in force look as if the replaced side had taken them back. With an earlier base, the
- * removal of a member that joined in between is hidden. Each term names the payload that it continued from.
- * If the sides parted within one term, the leader was restored from a backup, and only the dates show where
- * they parted.
+ * Comparing the two sides shows the lost changes correctly only with exactly that base. With a later base,
+ * the changes in force look as if the replaced side had taken them back. With an earlier base, the removal of
+ * a member that joined in between is hidden.
+ *
+ * If the sides parted at a change of leader, the new leader's term names the payload that it continued from.
+ * If they parted within one term, the leader was restored from a backup, and only the dates show where they
+ * parted.
  *
  * What must always hold: a base is called exact only if the history has no gap in which the sides could have
  * parted.
@@ -24,8 +27,8 @@ import type { Payload, VersionId } from '../../src/node/protocol/types.ts';
 import { storedVersions, storedWithHash } from '../payloads/last-listing.ts';
 
 /**
- * The common base of the two sides. If `isExact` is false, `payload` is some earlier common payload, or null
- * if none is known.
+ * The last payload on which both the replaced payload and the leader's history build. If `isExact` is false,
+ * `payload` is some earlier common payload, or null if none is known.
  */
 type CommonBase =
   | { readonly isExact: true; readonly payload: Payload }
@@ -38,7 +41,10 @@ interface Sides {
    * The payload in the history that has the same number as `replaced` but different content, if there is one.
    */
   readonly rival: Payload | null;
-  /** Set if this process published the replaced side itself: the number of the first such payload. */
+  /**
+   * Set if this process published the replaced payload itself. It is the number of the first payload in the
+   * unbroken sequence that led to it.
+   */
   readonly ownFromSeq: number | undefined;
 }
 
@@ -48,8 +54,9 @@ export function commonBase(store: GroveStore, sides: Sides): CommonBase {
   const later = [turnAfter(store, replaced) ?? current, current].flatMap((payload) =>
     withEarlierTerms(store, replaced, payload),
   );
-  // A former leader that takes the grove back builds on a payload from a term that it thereby ends. Only the
-  // terms of that payload show what the two sides share.
+  // A former leader that takes the grove back continues from a payload of its successor, and drops the
+  // successor's term from its own `terms`. So only the terms of that earlier payload show what the two sides
+  // share.
   const [resumed] = later.flatMap((payload) => {
     const named = branchedFrom(replaced, payload);
     const base = named && payloadOf(store, named);
@@ -68,9 +75,10 @@ export function commonBase(store: GroveStore, sides: Sides): CommonBase {
 }
 
 /**
- * Returns `payload`, preceded by the payloads that its terms and issues continued from, oldest first, as far
- * back as the terms of `replaced`. The chain has to be followed step by step, because a payload names only
- * the start of its newest issue, and each withdrawn grant begins a new issue.
+ * Returns `payload` and the earlier payloads at which its branch of the history turned, oldest first, back to
+ * the terms of `replaced`. A branch turns at each change of leader, and whenever the leader withdraws a
+ * standby's grant, which raises the payload's `issue`. A payload names only the point at which its newest
+ * issue began, so the chain has to be followed step by step.
  */
 function withEarlierTerms(store: GroveStore, replaced: Payload, payload: Payload): readonly Payload[] {
   const named = branchedFrom(replaced, payload);
@@ -81,8 +89,8 @@ function withEarlierTerms(store: GroveStore, replaced: Payload, payload: Payload
 }
 
 /**
- * Finds the common base, starting from the version `named` that the terms point to. `later` has the payloads
- * of the history whose terms were consulted.
+ * Finds the common base, starting from `named`, the version from which a later term says that it continued.
+ * `later` has the payloads of the leader's history whose terms were examined to find it.
  */
 function baseByTerms(
   store: GroveStore,
@@ -99,8 +107,9 @@ function baseByTerms(
   const before = lastShared(replaced, base);
   if (before !== null && before.seq <= named.seq && before.hash !== named.hash)
     return baseByTerms(store, replaced, before, later);
-  // If the base's leader ended its issue at the base, but the replaced side has later payloads of that issue,
-  // then that leader was restored, and the common base is unknown.
+  // The base's leader raised its `issue` (the generation of its grants) right after the base, yet the
+  // replaced side has later payloads under the old issue. That leader must have been restored from a backup,
+  // so the common base is unknown.
   const endsIssue = later.some(
     ({ after, leader_fp }) => after?.hash === named.hash && leader_fp === base.leader_fp,
   );
@@ -127,14 +136,14 @@ function isDatedLater(payload: Payload, replaced: Payload): boolean {
 }
 
 /**
- * Finds the common base by the payloads' dates. This relies on a restored leader having published only after
- * the other side ended.
+ * Finds the common base by the payloads' dates, for sides that parted because the leader was restored from a
+ * backup. It assumes that the restored leader published only after the last payload from before the restore.
  */
 function baseByDates(store: GroveStore, { replaced, current, rival, ownFromSeq }: Sides): CommonBase {
   const other = rival ?? oldestFrom(store, replaced.seq + 1) ?? current;
   const endedMs = Math.min(createdMs(replaced), createdMs(other));
-  // If the history holds only the earlier of the two sides, none of its dates shows where the restored leader
-  // began, so the base cannot be exact.
+  // The history may hold the side from before the restore, while the replaced payload is from after it. No
+  // date in the history then shows which version the backup had, so the base cannot be exact.
   let isExact = ownFromSeq !== undefined || rival === null || createdMs(rival) >= createdMs(replaced);
   let aboveSeq = ownFromSeq ?? replaced.seq;
   for (const { signed } of storedVersions(store, aboveSeq)) {

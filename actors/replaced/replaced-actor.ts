@@ -1,7 +1,10 @@
 /**
- * Carries claims about replaced payloads to the leader, and the leader's signed verdicts back. A claim is
- * flooded, so that no single member can block it. If the leader wants the payload, it travels along the path
- * on which the claim arrived first.
+ * When a member's payload is replaced by one that may not build on it, the member tells the leader in a
+ * *claim*, because changes may have been lost. This actor carries such claims to the leader, and the leader's
+ * signed verdicts back.
+ *
+ * A claim is flooded over all links, so that no single member can block it. If the leader asks for the
+ * payload, the payload travels along the path on which the claim arrived first.
  */
 
 import type { AnyActorRef } from 'xstate';
@@ -28,13 +31,19 @@ import { judgeClaim, type OwnRun, reviewRows, takeHanded, verdictOnRow } from '.
 type Message = ReplacedMessage | SetAsideMessage;
 type ReplacedNeeds = Needs<'cache' | 'links' | 'work' | 'log', 'store' | 'clock' | 'signer'>;
 
-/** A claim waits this long, so that its lines do not compete with the payload that caused it. */
+/**
+ * A node waits this long before it tells the leader of a replaced payload, so that its messages do not
+ * compete with the spreading of the new payload.
+ */
 const firstWaitMs = 2_000;
-/** Time-out for the sender of the newer payload to confirm that it held the replaced payload. */
+/**
+ * A node that cannot tell whether its payload was lost first asks the peer that sent the newer one whether it
+ * held the replaced payload too. This is the time-out for the answer.
+ */
 const askWaitMs = 5_000;
 /**
- * The length of a round. A node passes a claim on at most once in each round, so that flooding comes to an
- * end.
+ * A node forwards the same claim at most once in this time, which is called a round. That makes the flooding
+ * come to an end.
  */
 const roundMs = 10_000;
 /** A node repeats its own claim after a pause that doubles from `retryMsMin` up to `retryMsMax`. */
@@ -46,23 +55,29 @@ const retryMsMax = 10 * 60_000;
  */
 const relayedMs = 15 * 60_000;
 const claimsMax = 256;
-/** The most claims that are kept from one peer. A settled claim still counts for one round. */
+/**
+ * The most claims that are kept from one peer. A claim that the leader has settled still counts towards this
+ * limit for `roundMs`.
+ */
 const claimsPerPeerMax = 32;
-/** The most peers that the leader asks for one payload within a round. */
+/** The most peers that the leader asks for the same replaced payload within `roundMs`. */
 const wantsPerRoundMax = 3;
 
-/** This node's own claim, or a relayed claim. Times are monotonic. */
+/**
+ * A claim that a payload was replaced, which this node either makes itself or relays for another member. Its
+ * times come from the monotonic clock.
+ */
 interface Claim extends ReplacedClaim {
   /** When this node next sends the claim; null for a claim of another member. */
   dueMs: number | null;
   retryMs: number;
   /** The peer that sent the newer payload, and whether it has been asked if it held the replaced one. */
   sender: { readonly fingerprint: string; isAsked: boolean } | null;
-  /** Start of the present round. */
+  /** When the claim's current round began. The claim is forwarded at most once in each round. */
   roundAtMs: number;
   /** The peers that sent the claim in this round, in order of arrival. They are sent the verdict. */
   tellers: string[];
-  /** The peers that wanted the payload in this round. */
+  /** The peers that have asked this node for the replaced payload in this round. */
   wanters: string[];
   verdict: ReplacedVerdict | null;
 }
@@ -115,7 +130,8 @@ class ClaimRelay {
       return;
     }
     const { membership, revoked } = noticesOf(this.#self.system).supervisor;
-    // A removed node keeps its rows of replaced payloads, and sends their claims when it is a member again.
+    // A removed node forgets its claims in memory, but keeps its stored list of replaced payloads. It makes
+    // the claims again if it becomes a member again.
     if (membership === null || revoked || event.type === 'grove.left') {
       this.#claims.clear();
       this.#published = null;
@@ -133,16 +149,16 @@ class ClaimRelay {
   }
 
   /**
-   * A member makes a claim for each stored replaced payload. The leader judges these payloads, and sends
-   * changed verdicts to its peers.
+   * Acts on the stored list of replaced payloads. A member starts a claim for each of them. The leader judges
+   * them itself, and sends any verdict that has changed to its peers.
    */
   #readRows(membership: Membership): void {
     const { store } = this.#needs.ports;
     const rows = store.replacedPayloads();
     if (membership.role === 'leader') {
-      // Wait if the applier has just stored a successor's payload but the membership does not show it yet.
-      // The replaced payload would be compared with itself and seem to have lost nothing, so its row would be
-      // closed.
+      // The applier may have just stored a payload that replaces the current one, before `membership` shows
+      // it. Wait in that case. The replaced payload would otherwise be compared with itself, seem to have
+      // lost nothing, and be closed.
       if (rows.some((row) => row.hash === membership.version.hash && isToTell(row))) return;
       if (rows.length > 0) reviewRows(this.#needs, this.#payload(membership), this.#published);
       for (const claim of this.#claims.values()) this.#followRow(membership, claim);
@@ -155,8 +171,8 @@ class ClaimRelay {
       const claim = this.#claims.get(key) ?? this.#open(ours);
       if (claim.dueMs !== null) continue;
       claim.dueMs = this.#nowMs + firstWaitMs;
-      // Do not ask a sender that the replaced payload had removed, because it could hide its own removal by
-      // falsely answering `held`.
+      // Do not ask the sender of the newer payload if the replaced payload had removed that sender. It could
+      // hide its own removal by answering `held`, which would stop this node from telling the leader.
       if (!ours.left_out && this.#sender !== null && lists(store, ours, this.#sender))
         claim.sender = { fingerprint: this.#sender, isAsked: false };
       this.#wakeIn(firstWaitMs);
@@ -182,8 +198,9 @@ class ClaimRelay {
   }
 
   /**
-   * Sends the open claims over a new link, because it may be the route to the leader. The leader itself also
-   * gets the unsettled claims that have a verdict, because a restored leader has forgotten its verdicts.
+   * Sends the claims that have no verdict yet over a new link, because that link may lead to the leader. If
+   * the new peer is the leader itself, it also gets the claims that have a verdict but are not settled,
+   * because a restored leader has forgotten its verdicts.
    */
   #welcome(membership: Membership, fingerprint: string): void {
     if (membership.role === 'leader') return;
@@ -204,15 +221,16 @@ class ClaimRelay {
     }
     const claim = this.#claims.get(keyOf(message));
     if (message.step === 'asked') {
-      // By answering `held`, this node takes on the duty to report the payload, which it has also replaced or
-      // soon will.
+      // The answer `held` tells the peer that it need not report the replaced payload. This node takes on
+      // that duty, because it held the same payload, and has replaced it too or soon will.
       const hasHeld = this.#needs.ports.store.payloadAt(message.seq)?.version.hash === message.hash;
       const isLeftOut = this.#claims.has(keyOf({ ...message, left_out: true }));
       if (hasHeld && !isLeftOut) this.#send(membership, [peer], wordOf(message, 'held'));
     } else if (message.step === 'held') {
       if (claim?.sender?.fingerprint !== peer || claim.verdict !== null) return;
       this.#noteRow(claim, 'closed');
-      // Keep the claim if peers have sent it too, because this node still relays it for them.
+      // This node no longer makes the claim itself. Keep the entry if peers have sent the same claim, because
+      // this node still relays it for them.
       Object.assign(claim, { dueMs: null, sender: null });
       if (claim.tellers.length === 0) this.#claims.delete(keyOf(claim));
     } else if ('signature' in message) {
@@ -254,7 +272,8 @@ class ClaimRelay {
       else if (claim.wanters.length === 1) this.#send(membership, claim.tellers.slice(0, 1), verdict);
       return;
     }
-    // Keep the row until the claim is settled, so that a later leader also receives the claim.
+    // Keep the stored record of the replaced payload open until the verdict is `settled`, so that the claim
+    // is also sent to a later leader.
     if (claim.dueMs !== null) this.#noteRow(claim, verdict.step === 'settled' ? 'closed' : 'left-out');
     claim.verdict = verdict;
     this.#send(membership, claim.tellers, verdict);
@@ -308,8 +327,8 @@ class ClaimRelay {
 
   #beginRound(claim: Claim): void {
     Object.assign(claim, { roundAtMs: this.#nowMs, tellers: [], wanters: [] });
-    // Postpone this node's own claim, because a round that another holder of the payload started serves the
-    // same purpose.
+    // Postpone the next repeat of this node's own claim. Another member that held the payload may have just
+    // sent the same claim, which serves the same purpose.
     if (claim.dueMs !== null) claim.dueMs = this.#nowMs + claim.retryMs;
   }
 
@@ -341,13 +360,16 @@ class ClaimRelay {
     for (const fingerprint of new Set(fingerprints)) {
       const link = this.#peers(membership).find((peer) => peer.fingerprint === fingerprint);
       if (link === undefined) continue;
-      // Skip a link with a backlog, which could overflow. The next round requests the payload again.
+      // Do not send a whole payload over a link that has unsent bytes, because its buffer could overflow. The
+      // leader asks for the payload again when the claim is repeated.
       if (message.type === 'set-aside' && this.#needs.links.get(link.linkId)?.waitingBytes !== 0) continue;
       sendFrom(this.#self, wireOfLink(this.#self.system, link.linkId), message);
     }
   }
 
-  /** Greeted links with members. */
+  /**
+   * The links to current members that have sent their hello, apart from links that are about to be closed.
+   */
   #peers({ members }: Membership): readonly LinkRecord[] {
     return Object.values(this.#links).filter(
       ({ greetedAt, retiring, fingerprint }) =>
@@ -371,8 +393,9 @@ class ClaimRelay {
 }
 
 /**
- * Whether this node has to report the row's payload to the leader. A former leader does not report a payload
- * that was only claimed to it, and that it never received.
+ * Whether this node has to report this replaced payload to the leader. The state `claimed` is left from a
+ * time when this node led: a member had named the payload, but never sent it, so this node has nothing to
+ * report.
  */
 function isToTell({ state }: ReplacedRow): boolean {
   return state !== 'claimed';
@@ -388,8 +411,8 @@ function claimOf({ seq, hash, state }: ReplacedRow): ReplacedClaim {
 }
 
 /**
- * Identifies a claim by all three of its values. A verdict applies to exactly those values, so the verdict on
- * a false claim cannot settle a true one.
+ * Identifies a claim by its `seq`, `hash` and `left_out` together. The leader's verdict applies to exactly
+ * those values, so its verdict on a false claim cannot settle a true claim about the same payload.
  */
 function keyOf({ seq, hash, left_out }: ReplacedClaim): string {
   return `${seq} ${hash} ${left_out}`;
