@@ -4,7 +4,10 @@ import { signatureDomains, signedBytes } from '../protocol/index.ts';
 /** Verifies a signature, like `Signer.verify`. */
 export type VerifySignature = (signature: string, message: Uint8Array, publicKey: string) => boolean;
 
-/** Whether the bytes of a column are those that the leader signed. True if the leader's key is unknown. */
+/**
+ * Whether a payload that was read from the database has a valid signature of its leader. The result is also
+ * true if the leader's key is unknown.
+ */
 export type Authentic = (canonical: Uint8Array, signature: string, leaderKey: string | null) => boolean;
 
 // g[impl store.authentic]

@@ -1,11 +1,13 @@
 /**
- * Compresses a version as one Brotli stream (RFC 7932) that is made of pieces, so that the next version
- * compresses only the pieces that changed. Any Brotli decoder reads the stream, and it needs no other row.
+ * Compresses a version as one Brotli stream (RFC 7932) that is made of pieces, so that for the next version
+ * only the changed pieces have to be compressed. Any Brotli decoder reads the stream, without needing another
+ * row of the database.
  *
  * At quality 1, Brotli encodes its input without a dictionary and without regard to what came before, and a
- * flush ends the output at a whole byte. Such output can follow any other once its four header bits are gone.
- * Shifting the output by four bits would break its byte boundaries. So those bits become the end of a
- * meta-block of our own, which holds the first byte of the piece.
+ * flush ends the output at a whole byte. Such outputs could simply be concatenated, if each did not begin
+ * with four bits of stream header. Removing those bits would shift the output off its byte boundaries. So
+ * they are zeroed and become the last four bits of a meta-block that we write ourselves, which holds the
+ * first byte of the piece.
  *
  * What must always hold: a piece decodes to the same bytes at any position in a stream.
  */
@@ -20,8 +22,8 @@ interface Piece {
 /** The largest piece, in bytes. Longer pieces would compress no better. */
 const pieceBytesMax = 65_536;
 /**
- * A piece shorter than this is not reused in the next version, so that it merges with a neighbour that
- * changes.
+ * A piece shorter than this is not reused in the next version. Its bytes are compressed again, together with
+ * any changed bytes next to them, so that small pieces do not pile up.
  */
 const pieceBytesMin = pieceBytesMax / 8;
 /**
@@ -39,7 +41,7 @@ let latest: readonly Piece[] = [];
 
 /**
  * Compresses the bytes, and returns the Brotli stream in parts. `windowBits` is from 18 to 24. The caller
- * must never change the bytes, because the next call compares with them.
+ * must never change the bytes afterwards, because the next call compares its input with them.
  */
 export function brotliPieces({ buffer, byteOffset, length }: Uint8Array, windowBits: number): Buffer[] {
   const bytes = Buffer.from(buffer, byteOffset, length);
@@ -101,8 +103,9 @@ function headerOf(windowBits: number): Buffer {
 
 /**
  * Builds the first 72 of the 76 bits of a meta-block that holds one byte (RFC 7932, section 9.2). The block
- * has 33 bits of defaults, and three prefix codes of one symbol each (section 3.4): the byte, the command
- * 395, and a distance. That command inserts one byte, and has seven extra bits for a copy that never happens.
+ * begins with 33 bits of defaults. Three prefix codes of one symbol each follow (section 3.4): one for the
+ * byte, one for the command 395, and one for a distance. Command 395 inserts one byte. It also has seven
+ * extra bits for the length of a copy, which is never made because the block ends first.
  */
 function literalBlock(byte: number): Buffer {
   const code = (symbol: number, atBit: number) => BigInt((symbol << 4) | 1) << BigInt(atBit);

@@ -1,6 +1,6 @@
 /**
- * The one transaction behind every payload: membership, history, projections and audit change together or not
- * at all.
+ * Stores a payload in a single transaction, so that the membership, the history, the tables derived from the
+ * payload and the audit log change together or not at all.
  */
 
 import type { HandedPayload, ReplacedRow } from '../ports/replaced-store.ts';
@@ -79,7 +79,8 @@ function storedView(tables: GroveTables, seq: number): Payload | null {
 }
 
 /**
- * Brings the tables of params and facts up to date with version `seq`, as part of the caller's transaction.
+ * Updates the tables of this node's params and of its label (`facts`) to version `seq`, as part of the
+ * caller's transaction.
  */
 export function followParams(tables: GroveTables, { params, facts }: FollowedRows, seq: number): void {
   const ofParams = tables.params.project(params, seq);
@@ -118,8 +119,9 @@ function followMembers(tables: GroveTables, commit: PayloadCommit): void {
     seq: version.seq,
     exposures,
   });
-  // A node that is itself removed keeps the labels of its peers, because it goes on asking them in a grove
-  // whose leader can change.
+  // If this payload removes the node itself, keep the labels of its peers, which mark them as members. In a
+  // grove whose leader can change, a removed node keeps asking those members for a newer payload, because a
+  // new leader may list it again.
   tables.peers.followPayload(members, revokesUs ? [] : removedFingerprints);
   tables.reports.forget(removedFingerprints);
   tables.leadingKeys.forgetDestroyed(removedFingerprints);
@@ -131,7 +133,10 @@ function isSameList(some: readonly Member[] | null, others: readonly Member[]): 
   return some.every(({ fp, label }, index) => fp === others[index]?.fp && label === others[index]?.label);
 }
 
-/** Ends the membership, and deletes the grove's data. The floor, the events and the audit log stay. */
+/**
+ * Ends the membership, and deletes the grove's data. The events and the audit log stay, and so does the
+ * highest version number seen (the floor), as rollback protection.
+ */
 // g[impl store.leave]
 export function leave(connection: SqlConnection, tables: GroveTables, floor: GroveFloor): void {
   connection.write(() => {

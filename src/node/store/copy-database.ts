@@ -15,9 +15,9 @@ import { shippedMigrations } from './migrate.ts';
 import { isReadError, mayBeDamage, StoreError, withRereads, wrapErrors } from './store-error.ts';
 
 /**
- * Copies the database of a data directory into a scratch directory, which exists while `use` runs. Null when
- * the directory has no database. Throws `StoreError`, with code `corrupt` when the database is damaged, and
- * `UnsafeLinkError`.
+ * Copies the database of a data directory into a scratch directory, which exists while `use` runs. Returns
+ * null if the directory has no database. Throws an `UnsafeLinkError` or a `StoreError`, whose code is
+ * `corrupt` if the database is damaged.
  */
 export async function withDatabaseCopy<Result>(
   directory: string,
@@ -44,8 +44,8 @@ function openSource(directory: string): SqlConnection {
 }
 
 /**
- * Loads SQLite and the migrations now, and not at their first use. Root calls this before it takes on the
- * rights of another user.
+ * Loads SQLite and the migrations now, and not at their first use. A process that runs as root calls this
+ * before it switches to another user, who may not be able to read those files.
  */
 export function loadStore(): void {
   shippedMigrations();
@@ -59,8 +59,8 @@ export function loadStore(): void {
  */
 export function findDamage(directory: string): string | null {
   const path = join(directory, databaseName);
-  // Look at the file before SQLite does, which would create a missing database and delete the log of an empty
-  // one.
+  // Check the file before SQLite opens it. SQLite would create a missing database, and would delete the
+  // write-ahead log of an empty one.
   const size = statSync(path, { throwIfNoEntry: false })?.size;
   if (!size) return `${path} is ${size === 0 ? 'empty' : 'gone'}`;
   dropPageCache([path, join(directory, logName)]);

@@ -20,8 +20,8 @@ type Prepared<Row> = SqliteDatabase.Statement<unknown[], Row>;
 export type SqlParameter = SqlValue | { readonly [name: string]: SqlValue };
 
 /**
- * `full`: a transaction is on the disk when it returns. `normal`: it survives a killed process, not a power
- * failure.
+ * With `full`, a transaction is on the disk when it returns. With `normal`, it survives a killed process, but
+ * not a power failure.
  */
 type Durability = 'full' | 'normal';
 
@@ -38,7 +38,10 @@ export interface SqlConnectionOptions {
   readonly pageBytes?: number;
   /** Opens the database so that neither the file nor its log is changed. */
   readonly isReadOnly?: boolean;
-  /** The log's index is in memory and needs no file. No other connection can open the database then. */
+  /**
+   * Keeps the index of the write-ahead log in memory, so that it needs no file. No other connection can open
+   * the database then.
+   */
   readonly isExclusive?: boolean;
 }
 
@@ -52,7 +55,10 @@ export class SqlConnection {
   readonly #durability: Durability;
   /** The current value of SQLite's `synchronous` pragma, or null before it is first set. */
   #flushed: Durability | null = null;
-  /** The number of durable transactions since the log was last rewound. */
+  /**
+   * The number of durable transactions since the write-ahead log was last copied into the database file and
+   * restarted.
+   */
   #durableWrites = 0;
   #rewindFailed: ((error: StoreError) => void) | null = null;
   #beforeDurable: (() => void) | null = null;
@@ -77,8 +83,8 @@ export class SqlConnection {
       // Use small pages in memory, because a process may hold thousands of such databases, and most of their
       // tables have only a few rows.
       if (this.path === ':memory:') this.pragma(`page_size = ${options.pageBytes ?? memoryPageBytes}`);
-      // In write-ahead mode SQLite's default does not flush every commit: a power failure could take back a
-      // sequence number that was already announced.
+      // In write-ahead mode, SQLite by default does not flush every commit. A power failure could then lose a
+      // version whose number the node has already announced, so set the mode explicitly.
       this.#flushAs(this.#durability);
       if (this.path !== ':memory:') {
         this.pragma(`cache_size = -${cacheKibibytes}`);
@@ -203,8 +209,8 @@ export class SqlConnection {
         try {
           return this.writeUnflushed(body);
         } finally {
-          // Switch back to full durability now, when that delays no request. Otherwise the leader's next
-          // publish would have to do it first.
+          // Switch back to flushed commits now, while no request is waiting. Otherwise the leader's next
+          // publish would be delayed by the switch.
           if (before === 'full') this.#flushAs(before);
         }
       },
@@ -242,8 +248,9 @@ export class SqlConnection {
 
   // g[impl store.log-reused]
   /**
-   * Lets the next writes overwrite the log from its start: a file that does not grow is flushed sooner. The
-   * checkpoint skips pages that another program is reading.
+   * After a number of durable writes, copies the write-ahead log into the database, so that the next writes
+   * overwrite the log from its start. A file that does not grow is flushed faster. The checkpoint skips pages
+   * that another program is reading.
    */
   #rewindLog(): void {
     if (this.#durableWrites < rewindAfterWrites || this.#database.inTransaction || this.path === ':memory:')
@@ -252,7 +259,8 @@ export class SqlConnection {
     try {
       this.pragma('wal_checkpoint(PASSIVE)');
     } catch (error) {
-      // The log may have room for the next write although the database file cannot grow.
+      // Report a failed checkpoint, but let the write go ahead. The write-ahead log may have room for it even
+      // if the database file cannot grow.
       if (!(error instanceof StoreError) || this.#rewindFailed === null) throw error;
       this.#rewindFailed(error);
     }
@@ -282,7 +290,9 @@ export class Statement<Row> {
   readonly #beforeChange: () => void;
   #prepared: Prepared<Row> | null = null;
 
-  /** `beforeChange` runs before a statement that changes rows, in a transaction or as one of its own. */
+  /**
+   * `beforeChange` is called before each statement that changes rows, whether or not a transaction is open.
+   */
   constructor(path: string, prepare: () => Prepared<Row>, beforeChange: () => void) {
     this.#path = path;
     this.#prepare = prepare;

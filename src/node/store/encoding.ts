@@ -21,19 +21,26 @@ import { StoreError } from './store-error.ts';
  */
 export interface PayloadCells {
   put(canonical: Uint8Array): { readonly cell: Uint8Array; readonly hash: string };
-  /** Decodes a cell. If the result has `parsed`, the reader need not parse the bytes again. */
+  /**
+   * Decodes the value of a payload column. If the result has `parsed`, the caller need not parse the bytes
+   * again.
+   */
   get(cell: Uint8Array): {
     readonly canonical: Uint8Array;
     readonly hash: string;
     readonly parsed?: JsonObject;
   };
-  /** An SQL condition on the column `payload`. If it is false, the payload in the cell has no trial. */
+  /**
+   * An SQL condition on the column `payload` that rules out trials cheaply. If it is false, the stored
+   * payload has no trial.
+   */
   readonly mayHaveTrialSql: string;
 }
 
 /**
- * The bytes by which a payload with a trial is recognised. Canonical JSON escapes the quotes inside a value,
- * so they can only end a key. A leading quote would make the search four times slower.
+ * The bytes to search for in order to find a payload with a trial. Canonical JSON escapes the quotes inside a
+ * string, so these bytes can only be the end of a key. Including the key's opening quote would make the
+ * search four times slower.
  */
 const trialMark = 'trial":';
 
@@ -43,9 +50,10 @@ export function hasTrialMark({ buffer, byteOffset, length }: Uint8Array): boolea
 
 // g[impl store.compressed]
 /**
- * The cells of every real database. A version is written twice to the log and once more to the file, and each
- * write wears an SD card, so a payload above the default size is compressed. Unlike a delta, such a cell
- * stays readable when another row is damaged.
+ * The encoding of payloads in every real database. A payload above the default size limit is compressed,
+ * because each version is written three times (twice to the write-ahead log, once to the database file), and
+ * each write wears an SD card. Each payload is compressed on its own and not as a delta, so it stays readable
+ * when another row is damaged.
  */
 export const plainCells: PayloadCells = {
   put: (canonical) => ({
@@ -62,24 +70,27 @@ export const plainCells: PayloadCells = {
       },
     };
   },
-  // A plain cell begins with a brace, and is searched for the mark. A compressed cell without a trial has a
-  // Brotli window of 23 bits, so its stream begins with a byte that ends in hex `D` (RFC 7932, section 9.1).
+  // An uncompressed payload begins with `{`, and is searched for `trialMark`. A compressed payload has a
+  // Brotli window of 23 bits if it has no trial, and its stream then begins with a byte that ends in hex `D`
+  // (RFC 7932, section 9.1).
   mayHaveTrialSql: `CASE WHEN substr(payload, 1, 1) = x'7b' THEN instr(payload, CAST('${trialMark}' AS BLOB))
     ELSE hex(substr(payload, 1, 2)) NOT LIKE '01_D' END`,
 };
 
-/** The first byte of a compressed cell. JSON never begins with it. */
+/** The first byte of a compressed payload in its column. JSON never begins with this byte. */
 const brotliMark = 1;
 
 function compressed(canonical: Uint8Array): Uint8Array {
-  // The size of the window records whether the version has a trial. Both sizes are larger than a piece, so
-  // the choice costs nothing.
+  // The size of the Brotli window records whether the version has a trial, so that SQL can tell without
+  // decompressing. Both sizes are larger than the pieces that are compressed, so the choice does not affect
+  // the compression.
   const stream = brotliPieces(canonical, hasTrialMark(canonical) ? 22 : 23);
   return Buffer.concat([Uint8Array.of(brotliMark), ...stream]);
 }
 
 /**
- * A damaged cell is returned as it is. Its reader then finds the signature invalid, as with any other damage.
+ * If the bytes cannot be decompressed, they are returned as they are. The caller then finds the signature
+ * invalid, as with any other damage.
  */
 function decompressed(cell: Uint8Array): Uint8Array {
   return orElse(
@@ -88,7 +99,7 @@ function decompressed(cell: Uint8Array): Uint8Array {
   );
 }
 
-/** Columns that hold a payload that was received and not, or no longer, current. */
+/** The columns of a received payload that is not in force, such as a parked payload or one side of a fork. */
 export interface SignedColumns {
   readonly payload: Uint8Array;
   readonly signature: Uint8Array;

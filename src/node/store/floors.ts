@@ -1,4 +1,7 @@
-/** `grove_floors`: the highest number seen in each grove this node left. */
+/**
+ * `grove_floors`: for each grove that this node has left, the highest version number that it saw there (the
+ * floor). It protects against a rollback if the node joins that grove again.
+ */
 
 import type { GroveFloor, GroveStore } from '../ports/store.ts';
 import { isLater, versionFrom } from '../protocol/index.ts';
@@ -10,7 +13,7 @@ import { floorsMax } from './limits.ts';
 export interface FloorsTable extends Pick<GroveStore, 'floor'> {
   /** Stores a floor. A higher floor that is already stored stays. */
   keep(floor: GroveFloor): void;
-  /** The floor of the grove that was added last, or null if there is none. */
+  /** The floor that was added to the table last, or null if the table is empty. */
   last(): GroveFloor | null;
 }
 
@@ -52,7 +55,10 @@ export function floorsTable(connection: SqlConnection): FloorsTable {
   };
 }
 
-/** Builds the floor at a version. The grove is identified by its id and by the leader that began it. */
+/**
+ * Builds a grove's floor, which records this version as the highest one seen. The grove is identified by its
+ * id together with the fingerprint of its founder, or of its recovery key.
+ */
 export function floorAt(
   groveId: string,
   leaderFingerprint: string,

@@ -9,11 +9,14 @@ import type { SqlConnection } from './database.ts';
 import { formerMembersMax } from './limits.ts';
 
 /**
- * The longest record of the secrets that a removed member could read. A longer one is not stored, and then no
- * secret can be ruled out for that member.
+ * The longest record of the secrets that a removed member could read. A longer record is not stored, and the
+ * member is then assumed to have possibly read any secret.
  */
 const exposureCharactersMax = 4_096;
-/** How many records of former readers are kept: twice the members of a full grove. */
+/**
+ * How many records are kept of members that lost access to secrets by leaving a group or a role. This is
+ * twice the members of a full grove.
+ */
 const formerReadersMax = 4_096;
 
 export interface FormerMembersTable extends Pick<GroveStore, 'formerMembers' | 'exposures'> {
@@ -24,7 +27,10 @@ export interface FormerMembersTable extends Pick<GroveStore, 'formerMembers' | '
     seq: number;
     exposures?: readonly Exposure[] | undefined;
   }): void;
-  /** Remembers what members knew when they left a group or lost a role. */
+  /**
+   * Records which secrets members could read until they left a group, or ceased to be the leader or a
+   * standby.
+   */
   noteFormerReaders(exposures: readonly Exposure[]): void;
 }
 

@@ -1,6 +1,7 @@
 /**
- * `grove_notes`: what this node has seen of its grove, by name. `grove_former_labels`: the labels that no
- * token gives out. `grove_chosen_labels`: the labels that an admin gave to a key.
+ * `grove_notes` holds small named JSON values that this node keeps about its grove. `grove_former_labels`
+ * holds the labels that members once had, which a machine that enrols with a token never gets.
+ * `grove_chosen_labels` holds the labels that an admin gave to a key.
  */
 import type { Note, NoteChanges, NotesStore } from '../ports/notes.ts';
 import type { DamageReport } from './damage.ts';
@@ -43,8 +44,8 @@ export function notesTable(connection: SqlConnection, damage: DamageReport): Not
     `DELETE FROM grove_chosen_labels WHERE id <= (SELECT max(id) FROM grove_chosen_labels) - ${formerLabelsMax}`,
   );
   /**
-   * Whether all notes are known to be readable. Until then each read takes all rows, so that the damage
-   * report covers the notes of every feature.
+   * Whether all notes are known to be readable. Until then, reading one note reads all rows, so that a
+   * damaged note is reported even if no code has asked for it yet.
    */
   let areAllReadable = false;
   const put = (notes: NoteChanges) => {

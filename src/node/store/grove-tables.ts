@@ -20,7 +20,7 @@ import { messagesTable } from './version-messages.ts';
 
 /** The tables of another layer that change with the version. Each call is part of a transaction. */
 export interface VersionFollower {
-  /** Called with the names of the node's values that changed in version `seq`. */
+  /** Called with the names of the params whose value for this node changed in version `seq`. */
   markChanged(names: readonly string[], seq: number): void;
   /** Called for each committed version. `isFirst` means that the node had no version of this grove before. */
   keep(commit: PayloadCommit, isFirst: boolean): void;

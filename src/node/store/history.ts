@@ -43,7 +43,10 @@ interface VersionColumns {
   readonly received_at: string;
 }
 
-/** History keeps the first version of each of this many days, beyond its other bounds. */
+/**
+ * The history keeps the first version of each of this many recent days, in addition to the versions within
+ * its limits of count and size.
+ */
 const historyDays = 30;
 const dayMs = 24 * 60 * 60_000;
 
@@ -62,7 +65,10 @@ export interface HistoryTable
    * payload `sharedUpTo`, so stored payloads after that one are set aside.
    */
   endTerm(sharedUpTo: number, untilSeq: number): void;
-  /** Sets aside a payload that a member handed over, or moves it there from the history. */
+  /**
+   * Stores a payload that the grove's history has left out, and that a member has sent to the leader, among
+   * the set-aside versions. If the same payload is in this node's history, it is removed from there.
+   */
   putAside(seq: number, payload: HandedPayload, receivedAt: string, untilSeq: number): void;
   /**
    * Verifies the newest versions, and returns the numbers of the damaged ones. An older version is verified
@@ -72,8 +78,9 @@ export interface HistoryTable
   /** Deletes all versions from this number on, and inserts this version. */
   replaceFrom(commit: PayloadCommit, cell: Uint8Array): void;
   /**
-   * Deletes the oldest versions for as long as `isNeeded` is true, even within the usual limits. The newest
-   * version and the daily ones stay. Call `recount` afterwards.
+   * Deletes the oldest versions for as long as `isNeeded` returns true, even if the history is within its
+   * usual limits. The newest version and the first version of each recent day stay. Call `recount`
+   * afterwards.
    */
   retireWhile(isNeeded: () => boolean, at: string): void;
   /** Called after a rollback, which makes the cached number of rows stale. */
@@ -88,7 +95,10 @@ export interface HistoryReading {
   readonly damage: DamageReport;
 }
 
-/** `leaderKey` gives the key of the leader in force, which signed all versions that name no other. */
+/**
+ * `leaderKey` returns the current leader's key. It is used to verify every version for which no former leader
+ * is recorded.
+ */
 export function historyTable(
   connection: SqlConnection,
   reading: HistoryReading,
@@ -310,14 +320,16 @@ function setAsideTable(connection: SqlConnection, reading: HistoryReading) {
     'SELECT seq, hash, until_seq AS untilSeq FROM grove_set_aside ORDER BY sequence DESC',
   );
   const selectBySeq = selectWhere('WHERE seq = ? ORDER BY sequence DESC LIMIT 1');
-  // Every hash that begins with these hex digits sorts before the same digits and a `g`.
+  // Finds a hash by its first digits. `g` sorts after every hex digit, so all hashes with the prefix lie
+  // between the prefix itself and the prefix followed by `g`.
   const selectByHash = selectWhere("WHERE hash >= @hash AND hash < @hash || 'g' ORDER BY hash LIMIT 1");
   const insert = connection.prepare(
     `INSERT INTO grove_set_aside (seq, hash, payload, signature, leader_key, received_at, until_seq)
      VALUES (@seq, @hash, @payload, @signature, @leaderKey, @received_at, @untilSeq) ON CONFLICT (hash) DO NOTHING`,
   );
-  // Pruning spares the first version of each day, as in the history, because a stolen key can cause the whole
-  // history to be set aside.
+  // Pruning keeps the first version of each day, as it does in the history. Somebody with a stolen leader's
+  // key can cause the whole history to be set aside, and the operator then needs a version from before the
+  // theft.
   const prune = connection.prepare(
     `DELETE FROM grove_set_aside WHERE sequence IN
        (SELECT sequence FROM
@@ -390,13 +402,13 @@ function historyPruner(connection: SqlConnection) {
   const drop = connection.prepare('DELETE FROM grove_versions WHERE seq = ?');
 
   /**
-   * The running totals, or null when they have to be counted again. `versions` and `bytes` cover the recent
-   * rows, which come after `retiredSeq`.
+   * The running totals, or null when they have to be counted again. `versions` and `bytes` count only the
+   * rows after `retiredSeq`. The rows up to that number are the ones that are kept for each day.
    */
   let kept: Kept | null = null;
   /**
-   * The versions on which a term builds. They stay at any age, because a leader compares lost versions with
-   * them.
+   * The numbers of the versions from which each leader's term continued. They are never deleted, however old
+   * they are, because a leader needs them to work out which changes of a replaced version were lost.
    */
   let bases: readonly (number | undefined)[] = [];
 
@@ -406,9 +418,11 @@ function historyPruner(connection: SqlConnection) {
   }
 
   /**
-   * Removes the oldest version from the recent ones. It is kept as a daily version, or deleted if its day
-   * already has one. The last version before `firstDay` is kept too: it was in force on that day, and in a
-   * quiet grove it is the only version from before the theft of a key.
+   * Takes the oldest version out of the part of the history that is kept in full. It stays as its day's
+   * version, or is deleted if that day already has one.
+   *
+   * The last version before `firstDay` is kept too, because it was in force on that day. If a leader's key is
+   * stolen in a quiet grove, it may be the only version from before the theft.
    */
   function retire(rows: Kept, firstDay: string): void {
     const { daily } = rows;
@@ -428,7 +442,8 @@ function historyPruner(connection: SqlConnection) {
   return {
     added: ({ canonical, payload, receivedAt }: PayloadCommit, { length: bytes }: Uint8Array) => {
       const bytesMax = historyBytesMaxOf(payload?.capacity?.bytes);
-      // `history` may read every version, so well compressed ones count with their full size too.
+      // Also limit the number of versions by their uncompressed size, because `history` may have to
+      // decompress them all.
       const versionsMax = Math.min(historyVersionsMax, Math.floor(bytesMax / canonical.length));
       bases = (payload?.terms ?? []).map(({ after }) => after?.seq);
       kept = kept === null ? count() : { ...kept, versions: kept.versions + 1, bytes: kept.bytes + bytes };
@@ -443,7 +458,7 @@ function historyPruner(connection: SqlConnection) {
   };
 }
 
-/** The earliest day that has a daily version at this time, as `YYYY-MM-DD`. */
+/** The earliest day, as `YYYY-MM-DD`, whose first version the history still keeps at the time `at`. */
 function firstDayAt(at: string): string {
   return formatTimestamp((parseTimestamp(at) ?? 0) - (historyDays - 1) * dayMs).slice(0, 10);
 }

@@ -1,6 +1,6 @@
 /**
- * `grove_leading_keys`: leaders and standbys of terms that have ended. The history forgets them, but their
- * keys may still lead.
+ * `grove_leading_keys`: the keys of earlier leaders and their standbys. They are kept after the history has
+ * forgotten them, because such a key may still be able to take over the grove.
  */
 import type { GroveStore, LeadingKeyRow } from '../ports/store.ts';
 import { compareTermChains, grantedTermChains, parseTermChain } from '../protocol/index.ts';
@@ -12,7 +12,10 @@ import { type Writes, write } from './write-needs.ts';
 const leadingKeysMax = 512;
 
 export interface LeadingKeysTable extends Pick<GroveStore, 'leadingKeys'>, Writes<'markDestroyed'> {
-  /** Keeps the leader and the standbys of the last payload of a term chain. */
+  /**
+   * Stores the leader and the standbys of a payload. It is called with the last payload before the chain of
+   * leaders' terms changes.
+   */
   remember(last: Payload): void;
   /**
    * Clears the mark "destroyed" from keys that are being removed again. They were evidently still in use

@@ -9,8 +9,9 @@ const historyBytesMax = 64 * 1024 * 1024;
 
 // g[impl capacity.bounds]
 /**
- * The history's limit in bytes for a grove of this capacity. A larger grove keeps more, because a patch needs
- * its base in the history. The history still has to fit into a backup, together with the daily versions.
+ * The history's limit in bytes for a grove with this limit on a payload's size. A larger grove keeps more,
+ * because a member that is behind can be sent a patch only if its version is still in the history. The
+ * history still has to fit into a backup, together with the versions that are kept for each day.
  */
 export function historyBytesMaxOf(capacityBytes = 0): number {
   return Math.min(Math.max(historyBytesMax, 48 * capacityBytes), 3 * historyBytesMax);
@@ -23,18 +24,21 @@ export function historyBytesMaxOf(capacityBytes = 0): number {
 export const checkedHistoryBytesMax = 4 * 1024 * 1024;
 
 /**
- * How many bytes of the newest versions a healing saves. A long history is cut, because a healing holds its
- * database in memory several times.
+ * How many bytes of the newest versions are saved from a damaged database. A longer history is cut, because
+ * rebuilding a database holds several copies of it in memory.
  */
 export const salvagedHistoryBytesMax = 32 * 1024 * 1024;
 
-/** How many payloads are kept although a new leader's history leaves them out. */
+/**
+ * How many set-aside payloads are kept. These are payloads that the grove's history has left out, for example
+ * after a change of leader.
+ */
 export const setAsideMax = 200;
 
 // g[impl capacity.bounds]
 /**
- * The limit in bytes of the set-aside versions. It has room for 32 versions of this size, as long as they fit
- * into a backup beside the history.
+ * The limit in bytes of the set-aside versions. It has room for 32 versions of `payloadBytes` each, but is
+ * capped so that they fit into a backup beside the history.
  */
 export function setAsideBytesMaxOf(payloadBytes: number): number {
   return Math.min(32 * Math.max(payloadBytes, payloadBytesMax), historyBytesMax);
@@ -47,15 +51,15 @@ export const storedAddressesPerPeerMax = 64;
 export const eventsMax = 10_000;
 export const auditEntriesMax = 10_000;
 /**
- * The limit in bytes of the event log. It fits 10,000 ordinary rows, but the event for a change of a thousand
- * params names them all, in up to 64 KiB.
+ * The limit in bytes of the event log. It has room for 10,000 ordinary events. A limit on rows alone is not
+ * enough, because the event for a change of a thousand params names them all, and takes up to 64 KiB.
  */
 export const eventsBytesMax = 8 * 1024 * 1024;
 export const auditBytesMax = 4 * 1024 * 1024;
 export const operatorKeyRowsMax = 1_024;
 /**
- * Enrolment tokens kept, so that a list can name the machines of each token; expired tokens are deleted
- * first, the oldest before the others.
+ * How many enrolment tokens are kept. Expired tokens are kept too, so that the machines that enrolled with
+ * each can be listed. At the limit, the oldest tokens that are no longer valid are deleted.
  */
 export const enrolmentTokensMax = 256;
 /** How many of its newest operations are kept for each app. */
@@ -66,7 +70,10 @@ export const operationsPerAppMax = 64;
  * The whole node waits with it.
  */
 export const busyTimeoutMs = 1_000;
-/** A member's payload is flushed within a second of its commit. The daemon's timers may fire 50 ms late. */
+/**
+ * The delay before a member flushes a committed payload. The flush has to begin within a second, and the
+ * daemon's timers may fire 50 ms late.
+ */
 export const flushDelayMs = 950;
 /** Page size of in-memory databases. Files use SQLite's default. */
 export const memoryPageBytes = 1_024;
@@ -78,8 +85,9 @@ export const cacheKibibytes = 256;
 
 // g[impl capacity.bounds]
 /**
- * How many bytes a member's database and its log reserve against a full disk. That is room for apps, and for
- * two versions that may use their headroom.
+ * How many bytes a member's database and its write-ahead log reserve for the time when the disk is full. That
+ * is room for the state of apps, and for two versions, even if they are somewhat above the grove's size
+ * limit.
  */
 export function reservedBytesOf(capacityBytes = payloadBytesLeaderMax): {
   readonly pages: number;
@@ -105,8 +113,8 @@ export const rewindAfterWrites = 16;
 export const readAttemptsMax = 3;
 
 /**
- * How often a starting node tries to take the directory's lock, and how long it waits each time. After that
- * it gives up without knowing the holder.
+ * How often a starting node tries to take the directory's lock, and how long it waits each time. If
+ * `lock.pid` names no running process by then, the node gives up without saying who holds the lock.
  */
 export const lockAttemptsMax = 20;
 export const lockAttemptTimeoutMs = 50;

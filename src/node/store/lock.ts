@@ -1,7 +1,7 @@
 /**
- * One process per data directory. The lock is an exclusive transaction on a small database of its own, held
- * for the life of the process: the kernel lets go of it when the process dies, however it dies. `lock.pid`
- * beside it only names the holder.
+ * Ensures that only one process uses a data directory. The lock is an exclusive transaction on the small
+ * database `lock.db`, which stays open for the life of the process. The kernel releases it when the process
+ * dies, however it dies. The file `lock.pid` only says which process holds the lock.
  */
 import { chmodSync, renameSync, rmSync, truncateSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,7 +37,8 @@ export interface DirectoryLock {
 export function lockDirectory(directory: string, log?: StoreLog): DirectoryLock {
   return wrapErrors(directory, () => {
     makeDirectory(directory, 0o700);
-    // The lock's files hold nothing of value, so a link in the place of one is deleted and never followed.
+    // The lock's files hold nothing of value, so if one of them is a symbolic link, it is deleted and never
+    // followed.
     for (const path of lockFiles.map((name) => join(directory, name))) if (isLink(path)) unlinkSync(path);
     const database = openLock(directory);
     try {
@@ -86,7 +87,8 @@ function takeExclusively(database: SqliteDatabase.Database, directory: string): 
     } catch (error) {
       if (!isBusy(error)) throw error;
     }
-    // A holder that has only just started may not have written its pid yet: ask again.
+    // A process that has only just taken the lock may not have written its pid yet. If there is no pid, try
+    // again.
     const holder = runningPid(directory);
     if (holder !== null) throw lockedBy(holder, directory);
   }

@@ -28,8 +28,9 @@ export function logPruner(
   );
   const dropUpTo = connection.prepare(`DELETE FROM ${table} WHERE sequence <= ?`);
   /**
-   * The size of each row, in a ring that is indexed by sequence. A running total would be wrong after a
-   * rollback, whereas here the next row overwrites the lost one.
+   * The size of each row, in a ring buffer that is indexed by the row's `sequence`. A running total would be
+   * wrong after a rollback. In the ring, the entry of a rolled-back row is simply overwritten by the next
+   * row.
    */
   const sizes: number[] = [];
 

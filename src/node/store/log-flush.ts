@@ -67,7 +67,7 @@ export class LogFlush {
   #flush(): void {
     this.#timer = null;
     if (this.#isFlushing) {
-      // The previous flush is still running on a slow disk, so the newer commits wait for the next turn.
+      // The previous flush is still running on a slow disk, so schedule another flush for the newer commits.
       this.soon();
       return;
     }

@@ -23,7 +23,10 @@ interface MembershipColumns {
   readonly line: string | null;
 }
 
-/** The part of the current payload against which a commit is checked: same grove, newer payload. */
+/**
+ * The fields of the payload in force that are needed to check that a commit is for the same grove and is
+ * newer.
+ */
 export interface CurrentVersion extends VersionId {
   readonly groveId: string;
   readonly leaderFingerprint: string;
@@ -165,8 +168,8 @@ function inForceOf(membership: StoredMembership | null): PayloadInForce | null {
 }
 
 /**
- * `grove_membership_details`: a second row for the membership, which is written only when it changes, and is
- * deleted together with the first.
+ * `grove_membership_details`: the leader's key, the chain of terms, and the version that revoked this node.
+ * The row is written only when it changes, and is deleted together with the row of `grove_membership`.
  */
 function membershipDetails(connection: SqlConnection) {
   const upsert = connection.prepare(

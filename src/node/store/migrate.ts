@@ -17,8 +17,8 @@ export interface Migration {
 }
 
 /**
- * This migration only makes an index that saves time, and reads every stored version for it. No later
- * migration may rely on it.
+ * This migration only creates an index that speeds up queries, and has to read every stored version for that.
+ * It is allowed to fail (see `makeHeadsIndex`), so no later migration may rely on it.
  */
 const headsIndex = { version: 34, name: 'grove_version_heads' };
 
@@ -74,7 +74,10 @@ export function schemaVersion(connection: SqlConnection): number {
 
 let shipped: readonly Migration[] | null = null;
 
-/** As `readMigrations`, but read once: the package does not change while it runs. */
+/**
+ * Returns the result of `readMigrations`, which is read only once, because the package does not change while
+ * it runs.
+ */
 export function shippedMigrations(): readonly Migration[] {
   shipped ??= readMigrations();
   return shipped;
@@ -95,8 +98,9 @@ export function readMigrations(directory: string = migrationsDirectory()): reado
 }
 
 /**
- * Finds the package's `migrations/` directory, both from the sources and from the build. Throws if this code
- * is bundled into another program, because only that program's package lies above the bundle.
+ * Finds the package's `migrations/` directory by searching upwards from this file, both in the sources and in
+ * the build. Throws if this code is bundled into another program, because the search then finds only that
+ * program's package.
  */
 export function migrationsDirectory(): string {
   // Another program's bundle in CommonJS may have an empty `import.meta`.

@@ -31,16 +31,19 @@ export type NodeStore = GroveStore &
 export interface StoreExtension<Tables extends object = object> {
   /** Opens the extension's tables. The returned `tables` become members of the store. */
   open(database: OpenDatabase): { readonly tables: Declared<Tables>; readonly follower: VersionFollower };
-  /** Adds the extension's fields to the node's recovery state. Fields that change often come last. */
+  /**
+   * Adds the extension's fields to the state in the node's recovery file. Put fields that change often last,
+   * so that a change rewrites fewer blocks of the file.
+   */
   recoveryState(store: NodeStore & Tables, own: LocalState): LocalState;
   /**
-   * Picks the extension's decisions from a recovery file, as JSON. When they change, the file is written at
-   * once.
+   * Picks those of the extension's fields in a recovery file whose changes must not wait, as JSON. When they
+   * change, the file is written at once.
    */
   decisionsIn(recoveryState: LocalState): unknown;
   /**
-   * Copies the extension's part of a recovery file into a database that may lack it, and adds any lost data
-   * to the note of the healing.
+   * Copies the extension's part of a recovery file into a database that may lack it. Data that cannot be
+   * restored is listed in the store's note about the healing, from which it is reported.
    */
   restore(store: NodeStore & Tables, recoveryState: HealableState | LeaderState, rows: SavedRows): void;
   /**
@@ -48,7 +51,10 @@ export interface StoreExtension<Tables extends object = object> {
    * data, or null if the copy has none of it.
    */
   findLost(store: NodeStore & Tables, saved: NodeStore & Tables): ((at: string) => void) | null;
-  /** Whether the extension has work under way. The database is then opened again only in an emergency. */
+  /**
+   * Whether the extension has work under way. Reopening the database would interrupt that work, so it is then
+   * done only if the database is damaged or unwritable.
+   */
   isBusy(store: NodeStore & Tables): boolean;
 }
 
@@ -66,6 +72,9 @@ export interface SavedRows {
   /** The database is at least as new as the recovery file. */
   readonly isCurrent: boolean;
   isWhole(table: string): boolean;
-  /** The note of this healing. It is null on a leader, which does not heal. */
+  /**
+   * The record of the current rebuilding of the database, which lists the lost data. It is null on a leader,
+   * which never rebuilds its database.
+   */
   readonly healing: Healing | null;
 }

@@ -1,6 +1,4 @@
-/**
- * Opens a node's database: takes the directory, checks and migrates the schema, and hands out the store port.
- */
+/** Opens a node's database: locks the directory, checks and migrates the schema, and returns the store. */
 
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -66,8 +64,8 @@ export interface OpenStoreOptions<Tables extends object = object> {
 const inMemory = ':memory:';
 
 /**
- * The care of a store that is opened directly: it does nothing and keeps no recovery file. A running node
- * gets the real care from `HealingStore`.
+ * A store that is opened directly does not watch its disk and keeps no recovery file, so its `care` does
+ * nothing. A running node gets the real implementation from `HealingStore`.
  */
 const plainCare: NodeStore['care'] = {
   condition: () => ({ disk: null, unwritable: null, damage: null, healed: null }),

@@ -1,5 +1,6 @@
 /**
- * `operator_keys`: the keys that may use the operator interface. `key_makings`: what each of them has made.
+ * `operator_keys`: the keys that may use the operator interface. `key_makings`: which of these keys created
+ * each token, and authorised each other key.
  */
 import type { Making } from '../ports/key-makings.ts';
 import type { SqlConnection } from './database.ts';
@@ -29,12 +30,18 @@ export interface OperatorKeyStore {
   }): void;
   /** Removes a key, and returns false if it was not authorised. Durable when it returns. */
   revoke(fingerprint: string): boolean;
-  /** Fingerprints of the keys that a restore brought back, also those of `authorized_keys`. */
+  /**
+   * The fingerprints of the operator keys that came back with a restored backup and are not confirmed yet.
+   * This includes keys from the file `authorized_keys`.
+   */
   unconfirmed(): readonly string[];
   /** Replaces the list of unconfirmed keys. Durable when it returns. */
   setUnconfirmed(fingerprints: readonly string[]): void;
   makings(): readonly Making[];
-  /** Replaces the records of what each key has made. Durable when it returns. */
+  /**
+   * Replaces the records of which key created each token and authorised each other key. The write is on the
+   * disk when this returns.
+   */
   setMakings(makings: readonly Making[]): void;
 }
 

@@ -1,6 +1,6 @@
 /**
- * `grove_params` and `grove_facts`: the node's own values in the current payload, each row with the number at
- * which it last changed.
+ * `grove_params` holds the value of each param as it applies to this node in the current payload, and
+ * `grove_facts` holds the node's label. Each row has the number of the version in which it last changed.
  */
 import type { ParamRow } from '../ports/store.ts';
 import type { Param } from '../protocol/types.ts';
@@ -8,7 +8,7 @@ import type { SqlConnection } from './database.ts';
 
 export interface ParamsTable {
   params(): readonly ParamRow[];
-  /** Looks up a param in the cache, which holds the rows as they were projected from the verified payload. */
+  /** Looks up a param in the cached rows, which were derived from the verified payload. */
   param(name: string): ParamRow | undefined;
   /** Lists the params of one kind. It returns the same array until a param of that kind changes. */
   ofKind(kind: Param['kind']): readonly ParamRow[];

@@ -1,4 +1,7 @@
-/** `grove_parked_payloads`: verified payloads that wait for their time, or for the operator. */
+/**
+ * `grove_parked_payloads`: verified payloads that are not applied, because their date or their number is too
+ * far ahead. They wait until their date has come, or until an operator acts.
+ */
 
 import type { GroveStore, ParkedPayload } from '../ports/store.ts';
 import { isLater, parkedPayloadsMax, versionFrom } from '../protocol/index.ts';
@@ -12,9 +15,14 @@ type ParkedColumns = SignedColumns &
   Omit<ParkedPayload, 'signed' | 'termChain'> & { readonly line: string | null };
 
 export interface ParkedPayloadsTable extends Pick<GroveStore, 'parked'>, Writes<'park'> {
-  /** Deletes the parked payloads that the applied version equals or overtakes, as part of its transaction. */
+  /**
+   * Deletes the parked payloads that are the same as the applied version or older. It runs as part of that
+   * version's transaction.
+   */
   forgetOvertaken(applied: VersionId): void;
-  /** A transaction that removed parked payloads was rolled back: look at the table again. */
+  /**
+   * Called after a rollback, which may have brought deleted payloads back, so that the table is read again.
+   */
   reread(): void;
 }
 

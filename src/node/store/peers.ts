@@ -37,7 +37,8 @@ export function peersTable({ durable, relaxed }: Connections): PeersTable {
        addresses_json = excluded.addresses_json, last_seen_at = excluded.last_seen_at,
        last_connected_at = excluded.last_connected_at`,
   );
-  // Pruning keeps the members first, and then the peers that were connected most recently.
+  // When there are too many rows, pruning keeps the members, and then the peers that were connected most
+  // recently.
   const prune = relaxed.prepare(
     `DELETE FROM grove_peers WHERE fingerprint IN (SELECT fingerprint FROM grove_peers
        ORDER BY label IS NULL, last_connected_at DESC, fingerprint LIMIT -1 OFFSET ${peersMax})`,
@@ -81,8 +82,8 @@ function payloadFollower(durable: SqlConnection): PeersTable['followPayload'] {
 }
 
 /**
- * Limits the number of addresses: hints are dropped first and configured addresses last. Otherwise the order
- * stays.
+ * Limits the number of a peer's addresses. If there are too many, unverified hints are dropped first, and
+ * addresses that an operator configured last. A list within the limit keeps its order.
  */
 function boundAddresses(addresses: readonly AddressRow[]): readonly AddressRow[] {
   const plain = addresses.map(({ address, source, reach }) => ({ address, source, ...(reach && { reach }) }));

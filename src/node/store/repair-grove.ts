@@ -1,7 +1,8 @@
 /**
- * Checks the stored grove when a database is opened: the payload in force, the history and the projected
- * params. A damaged payload is replaced by its second copy on the same disk, or else by the newest authentic
- * one in the history. Other members then send any newer version.
+ * Checks the stored grove when a database is opened: the payload in force, the history, and the table of
+ * params. The payload in force is stored twice, so if it is damaged, it is replaced by its copy in the
+ * history. If that is damaged too, the newest version with a valid signature is used, and other members then
+ * send any newer version.
  */
 
 import type { GroveRepair, PayloadCommit, StoredVersion } from '../ports/store.ts';
@@ -48,15 +49,17 @@ export function repairGrove(
   const version = versionOf(payload, payload.seq, base.version.hash);
   const isCurrentSound = current !== null && agrees(stored, payload, version);
   const lost = current === null ? lostVersion(stored, version) : null;
-  // The rows of params cannot be checked in two cases. With levels they depend on the node's key, so the node
-  // restores them itself when it starts. A removed node has the rows of an earlier payload.
+  // In two cases the rows of params cannot be compared with the payload. If the payload has groups, values
+  // for single members or a trial, the rows depend on which member this node is, so the node rewrites them
+  // itself when it starts. And a removed node keeps the rows of an earlier payload.
   const isGroveLevel = !usesLevels(payload) && tables.membership.state()?.revokedAtSeq === null;
   const areRowsSound = !isGroveLevel || isProjected(tables.params.params(), paramRows(payload));
 
   const parts = [
     ...(isCurrentSound ? [] : ['payload' as const]),
     ...(damagedSeqs.length === 0 ? [] : ['history' as const]),
-    // After a fall back to an older payload the params differ anyway, so they are not reported as damaged.
+    // If the newest payload was lost and an older one takes its place, the params differ anyway, so they are
+    // not reported as damaged.
     ...(lost !== null || areRowsSound ? [] : ['params' as const]),
   ];
   if (parts.length === 0) return null;
@@ -109,7 +112,10 @@ function currentPayload(tables: GroveTables): StoredVersion | null {
   }
 }
 
-/** Whether the row's other columns match the payload. */
+/**
+ * Whether the columns that are stored beside the payload in force (grove, leader, number and terms) match
+ * that payload.
+ */
 function agrees(stored: CurrentVersion, payload: Payload, version: VersionId): boolean {
   return (
     payload.grove_id === stored.groveId &&
@@ -167,8 +173,8 @@ function commitOf(
 }
 
 /**
- * Stores the number of the lost version as a floor, so that this node does not sign that number again if it
- * leads.
+ * Stores the number of the lost version as the highest one seen (the floor). If this node leads, it then does
+ * not sign another version with that number.
  */
 function keepLostNumber(tables: GroveTables, payload: Payload, lost: VersionId): void {
   const [beginner = payload.leader_fp] = beginnersOf(payload.leader_fp, payload);

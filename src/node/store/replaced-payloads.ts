@@ -8,7 +8,10 @@ import type { DamageReport } from './damage.ts';
 import type { SqlConnection } from './database.ts';
 import { damagedRow } from './encoding.ts';
 
-/** Each state has its own limit of rows, so that unproven claims cannot push out verified payloads. */
+/**
+ * Each state has its own limit of rows, so that payloads that members have only claimed cannot push out
+ * payloads that the leader has verified.
+ */
 const rowsMax: { readonly [State in ReplacedState]: number } = {
   doubted: 16,
   'left-out': 16,
@@ -44,7 +47,8 @@ export function replacedTable(connection: SqlConnection, damage: DamageReport): 
   function toRow({ undoneJson, ...row }: ReplacedColumns): ReplacedRow {
     try {
       if (undoneJson === null) return { ...row, undone: null };
-      // Rows that an earlier release stored have no lists of standbys, so default to empty ones.
+      // Rows that an earlier release stored lack `standbysBack` and `standbysLost`, so those default to empty
+      // lists.
       const undone: UndoneChanges = { standbysBack: [], standbysLost: [], ...JSON.parse(undoneJson) };
       return { ...row, undone };
     } catch {

@@ -56,8 +56,8 @@ export function toStoreError(error: unknown, path: string): unknown {
 }
 
 /**
- * Recognises SQLite's errors by name and not by class. The binary is loaded once per process, and throws the
- * class of the first sandbox that loaded it.
+ * Recognises SQLite's errors by name and not with `instanceof`. The native binary is loaded once per process,
+ * and throws errors of the class from the first JavaScript context (such as a test's sandbox) that loaded it.
  */
 export function isSqliteError(error: unknown): error is Error & { readonly code: string } {
   return isError(error) && error.name === 'SqliteError';
@@ -81,8 +81,9 @@ export function mayBeDamage(error: unknown): error is StoreError {
 
 // g[impl healing.read-errors]
 /**
- * Retries a step that meets damage or a read error. If any attempt had a read error, that is thrown, because
- * the damage is then unproven.
+ * Runs a step, and repeats it a few times if it fails with damage or a read error. If all attempts fail and
+ * one of them had a read error, the read error is thrown, because it is then not proven that the database is
+ * damaged.
  */
 export function withRereads<Result>(step: () => Result): Result {
   let readError: StoreError | null = null;
@@ -111,8 +112,9 @@ export function unlessFailing<Result>(
 }
 
 /**
- * Converts a finding of `integrity_check` to an error. That check also lists failed reads as damage, with
- * SQLite's code 266 or 8458 or without a code. They become `io`.
+ * Converts a finding of `integrity_check` to an error. That check lists failed reads among the damage, either
+ * with SQLite's code 266 or 8458, or as "failed to get page". Such findings become `io` errors, and all
+ * others `corrupt`.
  */
 export function checkError(path: string, finding: string): StoreError {
   if (/failed to get page|error code=(266|8458)\b/.test(finding))

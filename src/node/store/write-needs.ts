@@ -1,18 +1,25 @@
 /**
- * Each method of the store is declared beside its implementation, either as a read or as a write with its
- * needs. `HealingStore` acts on these needs. Whether a write waits for the disk is not declared here, because
- * it depends on the connection.
+ * Each method of the store is declared beside its implementation, either as a read or as a write. A write
+ * also declares what special handling it needs (`WriteNeed`), which `HealingStore` provides. Whether a write
+ * waits for the disk is not declared here, because it depends on the connection.
  */
 import type { GroveStore } from '../ports/store.ts';
 
 export type WriteNeed =
   | 'plain'
-  /** An optional write. A full disk refuses it, so that the disk reserve is left for the next version. */
+  /**
+   * A write that the node can do without. It is refused when the disk is full, so that the reserved space is
+   * left for the next version.
+   */
   | 'droppable'
-  /** A write that may store a decision, which has to go into the recovery file at once. */
+  /**
+   * A write that may store something urgent, such as a revoked key, which has to go into the recovery file at
+   * once.
+   */
   | 'recovery-file'
   /**
-   * A write that may revoke a right of a key or token, and so must survive the loss of the write-ahead log.
+   * A write that may revoke a right of a key or token. It is copied into the database file at once, so that
+   * it survives a loss of the write-ahead log.
    */
   | 'checkpoint';
 
@@ -34,7 +41,10 @@ export type Declared<Table> = {
 /** The named write methods of the store's port, each with its declared needs. */
 export type Writes<Name extends keyof GroveStore> = Declared<Pick<GroveStore, Name>>;
 
-/** Keeps methods without a result out of `reads`, because such a method can only be a write. */
+/**
+ * Makes it a type error to pass a method without a result to `reads`, because such a method can only be a
+ * write.
+ */
 type WithResults<Table> = {
   readonly [Name in keyof Table]: (() => void) extends Table[Name] ? never : unknown;
 };
@@ -46,7 +56,10 @@ export function write<Write extends Method>(
   return Object.assign(method, { needs: [needs].flat() });
 }
 
-/** Declares methods that change nothing. Only their type gets a mark. */
+/**
+ * Declares methods that change nothing in the database. It only marks their type, and returns the table
+ * unchanged.
+ */
 export function reads<Table extends object>(table: Table & WithResults<Table>): NoInfer<Declared<Table>> {
   return table as Declared<Table>;
 }

@@ -24,8 +24,8 @@ export function recoveryStateOf(store: NodeStore, hasToken = false): RecoverySta
   const healing = store.note(healingNote);
   const membership = store.inForce();
   const role = store.recording.leads() ? ('leader' as const) : ('member' as const);
-  // Leave out a leader's peers. It never has to join again, and a publish then need not read the address
-  // book.
+  // Leave out a leader's peers. They are recorded so that a member can join again after losing its database,
+  // which a leader never does. This also saves reading the address book at each publish.
   const route =
     membership === null
       ? rejoinRoute
@@ -55,9 +55,9 @@ function rejoinRouteOf(
   const { founder, recoveryKey } = pinsOf(leader, payload);
   const [beginner = leader] = beginnersOf(leader, payload);
   const leaders = [leader, ...(payload.standby ?? []).map(({ leader_fp }) => leader_fp)];
-  // A peer counts as a member if it has a label or the payload lists it. Both tests are needed: a healed
-  // address book has no labels until the next payload, and a revoked node knows its last fellow members only
-  // by their labels.
+  // A peer counts as a member if its row in the address book has a label, or if the payload lists it. Both
+  // tests are needed. After a damaged database was rebuilt, the rows have no labels until the next payload.
+  // And on a revoked node, only the labels show who the members were before its removal.
   const listed = memberFingerprints(payload);
   const members = peers.filter(({ fingerprint, label }) => label !== null || isListed(listed, fingerprint));
   const met = members.flatMap(({ fingerprint, lastConnectedAt }) => (lastConnectedAt ? [fingerprint] : []));
@@ -80,8 +80,8 @@ function rejoinRouteOf(
 }
 
 /**
- * Chooses the addresses that a healed node dials: those of the leaders, and then those that are most likely
- * to answer.
+ * Chooses the addresses that the node will dial if it has to rebuild its database. It prefers those of the
+ * leader and the standbys, and those that are most likely to answer.
  */
 function targetsOf(members: readonly PeerRow[], leaders: readonly string[]): RejoinRoute['targets'] {
   return members

@@ -8,8 +8,8 @@ const damagedDirectory = 'damaged';
 const healedName = `${databaseName}.healed`;
 
 /**
- * Directories for damaged databases. When all are full the last is overwritten, because the oldest copy is
- * the most complete.
+ * The directories for damaged databases. When all are in use, the newest copy is overwritten, because the
+ * oldest copy is the most complete.
  */
 const places = [damagedDirectory, join(damagedDirectory, '2'), join(damagedDirectory, '3')] as const;
 
@@ -26,16 +26,16 @@ export function deleteDamagedCopies(directory: string): void {
   deleteUnusedDatabase(directory);
 }
 
-/** Deletes the new database of a healing that did not install it. */
+/** Deletes a rebuilt database that was written but never put in the place of the damaged one. */
 export function deleteUnusedDatabase(directory: string): void {
   rmSync(join(directory, healedName), { recursive: true, force: true });
 }
 
 // g[impl healing.set-aside]
 /**
- * Writes `image` to a new file, and asks `isNeeded` with that file's name. If so, moves the damaged database
- * aside and installs the new one. A crash at any point leaves the old database or none, and the next start
- * decides again. Throws the errors of the file system.
+ * Writes `image` to a new file, and calls `isNeeded` with that file's name. If it returns true, the damaged
+ * database is moved aside and the new file takes its place. A crash at any point leaves either the old
+ * database or none, so the next start can heal again. Throws the errors of the file system.
  */
 export function replaceDatabase(
   directory: string,
@@ -62,7 +62,7 @@ function setAside(directory: string): void {
   if (free === undefined) rmSync(aside, { recursive: true });
   const names = databaseFiles.filter((name) => existsSync(join(directory, name)));
   if (names.length > 0) mkdirSync(aside, { recursive: true, mode: 0o700 });
-  // Move the write-ahead log first: SQLite would replay it into the new database.
+  // Move the write-ahead log first. If a crash left it behind, SQLite would replay it into the new database.
   for (const name of names.toReversed()) renameSync(join(directory, name), join(aside, name));
   syncDirectory(directory);
 }

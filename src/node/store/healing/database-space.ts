@@ -1,6 +1,7 @@
 /**
- * Manages the room inside a database and its log. The table `reserve` holds only zeros. It is not part of the
- * schema, because only members create it.
+ * Manages the space inside a database and its write-ahead log. The table `reserve` holds only zeros, and
+ * keeps pages for the time when the disk is full. It is not part of the schema, because only members create
+ * it.
  */
 import { statSync } from 'node:fs';
 import type { SqlConnection } from '../database.ts';
@@ -11,22 +12,25 @@ export interface DatabaseSpace {
   /** Copies the log into the database file. The next write overwrites the log from its start. */
   checkpoint(): void;
   /**
-   * Whether the log has pages for which the database file has no blocks yet. Throws the errors of the file
-   * system.
+   * Whether the write-ahead log holds new pages that would make the database file grow. Throws the errors of
+   * the file system.
    */
   hasOutgrownFile(): boolean;
   /** Writes one page without changing it. Throws when the log has no room. */
   probeWrite(): void;
   /** Size of the free pages, which any write may use. */
   freeBytes(): number;
-  /** Size of the reserved pages, which no write uses before `release`. */
+  /**
+   * The size in bytes of the pages that are held back for a full disk. No write can use them until `release`
+   * is called.
+   */
   heldBytes(): number;
   /** Reserves another `heldBytes` of pages, and leaves about `freeBytes` of pages free. */
   grow(sizes: { readonly heldBytes: number; readonly freeBytes: number }): void;
   release(): void;
   /**
-   * Deletes the oldest versions, except the daily ones, until `bytes` are free. `at` is the current time, in
-   * RFC 3339 UTC.
+   * Deletes the oldest versions until `bytes` are free, but keeps the first version of each recent day. `at`
+   * is the current time, in RFC 3339 UTC.
    */
   shortenHistory(bytes: number, at: string): void;
   /** Rewrites the database without the remains of deleted rows. */

@@ -2,14 +2,15 @@
  * Disk space that a member holds back, so that it can still store and run the app that cleans up a full disk.
  * The reserve has two parts.
  *
- * First, the database and its log own more blocks than they use. Blocks that were merely freed would not help
- * the node, because ext4 gives its last 5 % only to root. The database holds its spare pages in a table until
- * the disk is full, so that ordinary versions do not use them up. The log can be written again and again as
- * long as its pages fit into the database file, so that file is never left shorter than the database for
- * long.
+ * First, the database and its write-ahead log are larger than their content. Freeing blocks when the disk is
+ * full would not help the node, because ext4 gives its last 5 % only to root. The database holds its spare
+ * pages in a table until the disk is full, so that ordinary versions do not use them up. The log can be
+ * reused only after its pages were copied into the database file, so that file is grown soon whenever the log
+ * has new pages for it.
  *
- * Second, the file `reserve` is freed for the files of apps, which the helper writes as root. Half of it is
- * freed at a time, because the program that filled the disk may take each freed byte within seconds.
+ * Second, the file `reserve` is shrunk to make room for the files of apps, which the helper writes as root.
+ * Half of it is freed at a time, because the program that filled the disk may take each freed byte within
+ * seconds.
  */
 import { randomBytes } from 'node:crypto';
 import { constants, lstatSync, statfsSync, truncateSync } from 'node:fs';
@@ -43,8 +44,8 @@ export class DiskReserve {
   readonly #directory: string;
   readonly #path: string;
   /**
-   * While the disk has more unused bytes than this, root can still use at least half of the space that the
-   * reserve freed last.
+   * The disk's unused bytes at which half of the space that the reserve file last freed has been taken again.
+   * While more than this is unused, root still has room, so freeing more would not help.
    */
   #takenAtBytes = Number.POSITIVE_INFINITY;
 
@@ -53,7 +54,7 @@ export class DiskReserve {
     this.#path = join(directory, reserveFile);
   }
 
-  /** Whether the disk has no room, apart from the room that the reserve file has freed. */
+  /** Whether the disk is full. Space that was freed by shrinking the reserve file does not count as free. */
   isDiskFull(): boolean {
     const { freeBytes, wholeBytes } = this.#disk();
     return freeBytes + Math.min(0, (this.#heldBytes() ?? wholeBytes) - wholeBytes) < roomBytesMin;
@@ -103,8 +104,9 @@ export class DiskReserve {
 
   // g[impl healing.preallocated]
   /**
-   * Grows the open database and its log, each by at most a quarter of the free room. Throws the errors of the
-   * file system as well as those of the store.
+   * Grows the open database and its write-ahead log in advance, so that they have room when the disk is full.
+   * Each takes at most a quarter of the free space. Throws the errors of the file system as well as those of
+   * the store.
    */
   preallocate(database: DatabaseSpace, trigger: 'look' | 'write'): void {
     const { freeBytes } = this.#disk();
@@ -123,9 +125,10 @@ export class DiskReserve {
   }
 
   /**
-   * Frees database pages for a version, which is stored twice, if the disk lacks the space. When the reserved
-   * pages are used up, old versions are deleted: otherwise they would block the version that brings the
-   * cleanup app.
+   * If the disk lacks the space for a new version, frees pages inside the database. The version needs twice
+   * its size, because it is stored both in the membership and in the history. Once the reserved pages are
+   * used up, old versions are deleted. They would otherwise block the version that brings an app to clean up
+   * the disk.
    */
   makeRoomFor(database: DatabaseSpace, { canonical, receivedAt }: PayloadCommit): void {
     const bytes = 2 * canonical.length + smallFilesBytes;
@@ -145,8 +148,8 @@ export class DiskReserve {
   }
 
   /**
-   * Grows the reserve file on another thread, but only so far that as much room stays free as the file takes.
-   * Rejects with the errors of the file system.
+   * Grows the reserve file, on another thread. It stops early if the file would become larger than the space
+   * that stays free. Rejects with the errors of the file system.
    */
   async fill(): Promise<void> {
     const held = this.#heldBytes() ?? 0;
@@ -154,7 +157,7 @@ export class DiskReserve {
     const reserveBytes = Math.min(wholeBytes, inMebibytes((freeBytes + held) / 2));
     if (held >= reserveBytes) return;
     this.#takenAtBytes = Number.POSITIVE_INFINITY;
-    // Random bytes, because a file system that compresses would keep no room for zeros.
+    // Write random bytes, because zeros would take up no space on a file system that compresses.
     const piece = randomBytes(mebibyte);
     const { O_WRONLY, O_CREAT, O_APPEND, O_NOFOLLOW } = constants;
     const file = await open(this.#path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW, 0o600);
@@ -173,8 +176,8 @@ export class DiskReserve {
   }
 
   /**
-   * Measures the disk. `unusedBytes` includes the part that only root may use. `wholeBytes` is the full size
-   * of the reserve file, which takes at most a third of a small disk.
+   * Measures the disk. `unusedBytes` includes the part that only root may use. `wholeBytes` is the size that
+   * the reserve file should have, which is at most a third of a small disk.
    */
   #disk(): { readonly freeBytes: number; readonly unusedBytes: number; readonly wholeBytes: number } {
     const { bavail, bfree, blocks, frsize: blockBytes } = statfsSync(this.#directory);
@@ -208,7 +211,8 @@ export function withRewoundLog<Result>(database: DatabaseSpace, step: () => Resu
  * The blocks that ext4 reports as free but withholds even from root: 2 % of the device, and at most 4,096.
  */
 function withheldBlocks(blocks: number): number {
-  // Take 2.5 %, because the device is larger than `blocks`, which leaves out the journal and the inodes.
+  // Use 2.5 % and not 2 %, because ext4 takes its share of the whole device, and `blocks` leaves out the
+  // journal and the inodes.
   return Math.min(4_096, Math.ceil(blocks * 0.025));
 }
 

@@ -1,6 +1,7 @@
 /**
- * Asks the system why the files of a database cannot be used, because SQLite's codes do not tell.
- * Only for a process that does not have the database open: closing a descriptor drops its locks.
+ * Asks the operating system why the files of a database cannot be used, because SQLite's error codes do not
+ * say. Use these functions only while this process does not have the database open, because closing any
+ * descriptor of the file drops the process's locks on it.
  */
 
 import { accessSync, constants, existsSync, readSync } from 'node:fs';

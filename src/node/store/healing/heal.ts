@@ -1,14 +1,14 @@
 /**
  * Makes a sound database from a member's recovery file and from what is left of its damaged database.
  *
- * The two may disagree. The recovery file is written a moment after the database, so a database that has all
- * its writes is the newer one. But a database may also have fallen back, as after the loss of its write-ahead
- * log, and its rows are then sound but outdated. The recovery file's serial number, which the database stores
- * too, tells the cases apart.
+ * The two may disagree. The recovery file is written a moment after the database, so the database is normally
+ * the newer one. But a database may also have lost its last writes, for example with its write-ahead log, and
+ * its rows are then sound but outdated. The recovery file's serial number, which the database stores too,
+ * tells the cases apart.
  *
  * What must always hold: the new database brings back nothing that the recovery file knows to have ended,
- * such as a membership, an operator's key or an app's earlier value. It also names everything that it lacks
- * and that the grove cannot send again.
+ * such as a membership, an operator's key or an app's earlier value. The new database also records all lost
+ * data that the grove cannot send again.
  */
 
 import { healingNote, recordSerialNote } from '../../ports/index.ts';
@@ -33,8 +33,8 @@ interface HealOptions extends Incident, Pick<OpenStoreOptions, 'verify' | 'paylo
 
 // g[impl healing.one-way]
 /**
- * Returns the content of the new database; null when the damaged one shows that the node has become the
- * leader. Writes no file.
+ * Returns the content of the rebuilt database, and writes no file. Returns null if the damaged database shows
+ * that the node has become the leader, because a leader does not heal itself.
  */
 export function heal({
   damaged,
@@ -54,9 +54,9 @@ export function heal({
   const store = open(keepsGrove ? saved.image : withoutGrove(saved.image, kept));
   using opened = new DisposableStack();
   opened.defer(() => store.close());
-  // A member accepts any version of the recorded term, because a restored leader may have only an earlier
-  // one, and the member could otherwise not report to it. The member's apps still wait for the recorded
-  // version.
+  // A member that was not revoked accepts any version of the leader's term that its recovery file names, even
+  // one older than the recorded version. A leader that was restored from a backup may have only an older one,
+  // and the member could otherwise not report to it. The member's apps still wait for the recorded version.
   if (recoveryState.is === 'member')
     awaitVersion(store, recoveryState.way, recoveryState.way.isRevoked ? recoveryState.way.confirmed.seq : 1);
   else if (recoveryState.is === 'left') store.recording.keepFloor(recoveryState.floor);
@@ -75,8 +75,9 @@ export function hasOpenLoss(healing: Healing | null | undefined): boolean {
 }
 
 /**
- * For each database in `damaged/` that holds lost data, yields a step that recovers the data. A copy is read
- * only when the iteration reaches it, and only while a loss is open.
+ * Searches the damaged databases in `damaged/` for data that a healing has lost. For each one that has some,
+ * it yields a function that recovers the data. A database is read only when the iteration reaches it, and
+ * only while some lost data is neither recovered nor dismissed.
  */
 export function* recoveries(store: NodeStore, directory: string): Generator<(at: string) => void> {
   const { extension } = store;
@@ -102,7 +103,10 @@ function salvageFrom(damaged: HealOptions['damaged']): Salvage {
   return salvage(connection);
 }
 
-/** Reads the serial number of the salvaged rows, and their membership if it has an authentic payload. */
+/**
+ * Reads two things from the rows that were saved from the damaged database: the serial number of the last
+ * recovery file that they know, and the membership if its payload has a valid signature.
+ */
 function survey(image: Uint8Array, open: (image: Uint8Array) => NodeStore) {
   const store = unlessFailing(() => open(image)) ?? open(withoutGrove(image, ['grove_notes']));
   using opened = new DisposableStack();
@@ -111,8 +115,9 @@ function survey(image: Uint8Array, open: (image: Uint8Array) => NodeStore) {
 }
 
 /**
- * Whether the healed database keeps the salvaged membership and payload. With its payload a member stays a
- * hub for others, and can go on without a link.
+ * Whether the rebuilt database keeps the membership and payload that were saved from the damaged one. Keeping
+ * them is better where it is safe, because a member with a payload can serve as a hub for others, and can
+ * keep working without a link.
  */
 function isKept(
   membership: StoredMembership,

@@ -1,11 +1,11 @@
 /**
- * The store of a running node: a database that keeps its recovery file, watches its disk, and can be
- * exchanged for a healed one.
+ * The store of a running node. It wraps the database, keeps the recovery file up to date, watches the disk,
+ * and can exchange a damaged database for a rebuilt one.
  *
- * Many parts of a node hold the store, or one of its tables, for as long as they run. So they get functions
- * that pass each call on to the database that is open now. These functions are also the one place that sees
- * every failure. They repeat a failed read, free the reserve on a full disk, and report damage to the
- * supervisor, which decides when the database is opened again.
+ * Many parts of a node hold the store, or one of its tables, for as long as they run. So they get wrapper
+ * functions that pass each call on to the database that is open now. These wrappers are also the one place
+ * that sees every failure. They repeat a failed read, free the reserved space on a full disk, and report
+ * damage to the supervisor, which decides when the database is opened again.
  */
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -44,8 +44,8 @@ interface HealingStoreOptions<Tables extends object>
   /** The recovery file as it was read from the directory, or null if there is none. */
   readonly recoveryFile: RecoveryFile | null;
   /**
-   * The node has a token, with which it joins a grove by itself. It therefore heals even before it has
-   * joined.
+   * The node has a token, with which it joins a grove by itself. A damaged database is then rebuilt even if
+   * the node has not joined yet.
    */
   readonly hasToken?: boolean;
 }
@@ -53,16 +53,20 @@ interface HealingStoreOptions<Tables extends object>
 /** All pages are read twice a day, so that damage is found within a day. */
 const checkEveryMs = 12 * 3_600_000;
 /**
- * The shortest pause between two checks of all pages that are caused by failures that may come from damage.
+ * A failed call may be a sign of damage, and so causes a check of all pages. This is the shortest pause
+ * between two such checks.
  */
 const checkPauseMs = 10 * 60_000;
 const diskLookEveryMs = 5 * 60_000;
 const troubleLookEveryMs = 5_000;
-/** A database that cannot be read for this long has a bad block, and is healed. */
+/**
+ * If reads of the database keep failing for this long, the disk is assumed to have a bad block, and the
+ * database is rebuilt.
+ */
 const unreadableMsMax = 15_000;
 /**
- * The first pause between two openings of the database. It doubles each time, because each opening ends all
- * links.
+ * The first pause between two reopenings of the database. The pause doubles each time, because each reopening
+ * closes all of the node's links.
  */
 const reopenPauseMsMin = 5_000;
 const reopenPauseMsMax = 3_600_000;
@@ -89,7 +93,7 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   /** Since when the database has been damaged or unreadable, or null while it is sound. */
   #failingSinceMs: number | null = null;
   #canRecoverLost = false;
-  /** The store's condition as the watchers were last told it, as JSON. */
+  /** The store's condition as it was last reported to the watchers, as JSON. */
   #announced = '';
   #isCheckpointDue = false;
   #isDiskFull = false;
@@ -170,7 +174,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   };
 
   readonly saveRecoveryFile: StoreCare['saveRecoveryFile'] = () => {
-    // Make room now, because an app asks for the recovery file just before it writes its own files.
+    // Free the reserved space now if the disk is full, because an app calls this just before it writes its
+    // own files.
     this.#makeRoom();
     return this.#keeper.saveRecoveryFile();
   };
@@ -264,7 +269,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     if (this.#reopenError !== null) throw this.#reopenError;
     const needs = needsOf(method);
     const isDroppable = needs.includes('droppable');
-    // A leader stores reports and addresses all day, and its recovery file needs none of them.
+    // Do not check the recovery file after a leader's droppable writes. A leader stores reports and addresses
+    // all day, and its recovery file contains neither.
     const leads = this.#keeper.newest?.node.is === 'leader';
     if (needs.includes('recovery-file') && !(leads && isDroppable)) this.#keeper.hurry();
     else if (!leads) this.#keeper.touch();
@@ -290,14 +296,18 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
       );
   }
 
-  /** Whether a leader's version, which is not stored yet, takes a right from a member or moves the lead. */
+  /**
+   * Whether a version that is about to be stored on the leader takes a right away from a member, or changes
+   * the leader. Such a version is copied into the database file at once, so that it survives a loss of the
+   * write-ahead log.
+   */
   #revokes(version: PayloadCommit): boolean {
     if (version.role !== 'leader') return this.#keeper.newest?.node.is === 'leader';
     const { removedFingerprints, groupExposures = [], payload } = version;
     return (
       this.#keeper.changesPlace(version) ||
       removedFingerprints.length + groupExposures.length > 0 ||
-      // A change of the standbys also covers hand-overs, which begin with one.
+      // This comparison also catches hand-overs, because a hand-over begins with a change of the standbys.
       !isDeepStrictEqual(payload?.standby, this.store.inForce()?.payload.standby)
     );
   }
@@ -345,7 +355,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
       this.#damage = causeOf(error);
       this.#isRowDamaged = error.details.reason === undefined;
       this.#isUnchecked = !this.#isRowDamaged;
-      // Check again soon: a passing check clears the damage after a transient disk error.
+      // Check all pages soon. The error may have been a transient fault of the disk, and a successful check
+      // then clears `#damage`.
       if (!this.#isRowDamaged) this.#checkDueMs = this.#checkedMs + troubleLookEveryMs;
     } else if (!this.#isDiskFull) {
       // Check the pages soon, because SQLite may report a damaged page as a failure of the disk.
@@ -414,16 +425,16 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   // g[impl healing.daily]
   #check(nowMs: number): void {
     const { directory } = this.#options;
-    // Copy the log into the database file first. The check drops the system's cache, which may hold the only
-    // good copy of the log.
+    // Copy the write-ahead log into the database file first. The check drops the files from the operating
+    // system's page cache, which may hold the only good copy of the log.
     if (this.#damage === null) this.#checkpoint();
     const found = this.#guarded(() => findDamage(directory));
     if (found !== undefined) this.#damage = found;
     this.#isUnchecked = false;
     this.#failingSinceMs = this.#damage === null ? null : (this.#failingSinceMs ?? nowMs);
     this.#checkedMs = nowMs;
-    // A leader keeps running with damage, which may be a transient read error. The pause between checks
-    // doubles.
+    // A leader keeps running on a damaged database, and the damage may turn out to be a transient read error.
+    // So keep checking, with a pause that doubles each time.
     const failingMs = this.#failingSinceMs === null ? checkEveryMs : nowMs - this.#failingSinceMs;
     this.#checkDueMs = nowMs + Math.min(checkEveryMs, failingMs + troubleLookEveryMs);
     if (this.#damage === null) {
@@ -433,8 +444,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
       this.#tell('checked');
     }
     dropPageCache(recoveryFileNames.map((name) => join(directory, name)));
-    // Do not repair after a failed write. That write is retried anyway, and a repair would hide its problem
-    // meanwhile.
+    // Do not repair the recovery file if its last write failed. That write is retried anyway, and `repair`
+    // would clear the failure meanwhile, so that operators would not see it.
     if (this.#keeper.failure === null) void this.#keeper.repair();
   }
 

@@ -1,10 +1,12 @@
 /**
  * SQLite's write-ahead log as a file. SQLite takes no locks on it, so this process may open and close it.
  *
- * SQLite deletes the log when it closes, and a full disk would not give those blocks back. So a member's log
- * has a second name, `reserve.wal`, under which the blocks outlive a stop. SQLite ignores whatever follows
- * the last valid frame, and a whole log without a valid header. All functions throw the errors of the file
- * system.
+ * SQLite deletes the log when it closes, and on a full disk the node could not get those blocks back at its
+ * next start. So a member's log has a second hard link, `reserve.wal`, which keeps the blocks while the node
+ * is stopped. Growing or reusing the file is safe, because SQLite ignores whatever follows the last valid
+ * frame, and ignores a whole log without a valid header.
+ *
+ * All functions throw the errors of the file system.
  */
 import { constants, linkSync, lstatSync, rmSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -30,8 +32,9 @@ export function logBytes(directory: string): number | null {
 
 // g[impl healing.preallocated]
 /**
- * Grows the log of the open database to at least `bytes`, and gives it its second name. The function is
- * synchronous, so that no transaction appends to the log meanwhile.
+ * Grows the write-ahead log of the open database to at least `bytes`, and links it as `reserve.wal`, so that
+ * its blocks survive a stop. The function is synchronous, so that no transaction appends to the log
+ * meanwhile.
  */
 export function preallocateLog(directory: string, bytes: number): void {
   const [path, spare] = [join(directory, logName), join(directory, spareLogName)];
@@ -44,15 +47,17 @@ export function preallocateLog(directory: string, bytes: number): void {
 }
 
 /**
- * Reuses the spare log's blocks as the write-ahead log, if that is missing. Call it before the database is
- * opened.
+ * If there is no write-ahead log, makes one from `reserve.wal`, which has kept the blocks of the previous
+ * log. Call it before the database is opened.
  */
 export function reuseLog(directory: string, isDiskFull: boolean): void {
   const [path, spare] = [join(directory, logName), join(directory, spareLogName)];
   const found = entryAt(spare);
-  // A spare with a second hard link is still the log of this database, or of a database that was moved aside.
+  // Do not reuse the file if it has a second hard link. It is then still the log of this database, or of a
+  // database that was moved aside.
   if (!found?.isFile() || found.nlink > 1 || found.uid !== process.geteuid?.()) return;
-  // A program that has tried to read the database on the full disk has left an empty log.
+  // A program that tried to read the database while the disk was full may have left an empty log. Delete that
+  // log, so that the reserved blocks can take its place.
   if (isDiskFull && logBytes(directory) === 0) rmSync(path);
   if (logBytes(directory) !== null) return;
   // Zero the header, so that SQLite never replays the old frames.

@@ -1,11 +1,11 @@
 /**
- * Opens the database of a data directory for a node that has to run: as it is, healed, or as a copy in
- * memory.
+ * Opens the database of a node that has to keep running even if its disk fails. The database is opened as it
+ * is, rebuilt (healed), or copied into memory.
  *
- * What must always hold: a database is set aside in only two cases. Either the disk delivers its bytes and
- * they are wrong, or the disk has failed to read it for a long time and fails again right after it has
- * delivered a new file. If anything else keeps a member from its database, the member runs on a copy in
- * memory, which changes no file and does not count as a healing.
+ * What must always hold: a database is replaced by a rebuilt one in only two cases. Either its bytes can be
+ * read and are wrong. Or reading it has failed for a long time, and fails again right after a new file on the
+ * same disk was read successfully. If a member cannot use its database for any other reason, it runs on a
+ * copy in memory, which changes no file and does not count as a healing.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -44,7 +44,10 @@ export interface Opening
   readonly diskReserve: DiskReserve;
   /** The directory's lock, which a running node already holds when it opens its database again. */
   readonly lock: DirectoryLock | null;
-  /** Damage inside a row, which the running node has met and a check of the pages does not find. */
+  /**
+   * Describes damage inside a row that the running node has come across, or is null. It has to be passed in,
+   * because SQLite's check of the pages does not find such damage.
+   */
   readonly damage: string | null;
   /** Reads have failed for so long that they count as damage. */
   readonly healsUnreadable: boolean;
@@ -58,7 +61,10 @@ export interface Opened extends Pick<StoreCondition, 'healed'> {
   readonly lock: DirectoryLock | null;
   /** Why the store is a copy in memory; null for the database on the disk. */
   readonly unwritable: StoreError | null;
-  /** The disk had no room for the index of the log, so no other process can read the database. */
+  /**
+   * The disk had no room for the index of the write-ahead log, so the index is in memory, and no other
+   * process can read the database.
+   */
   readonly isExclusive?: boolean;
 }
 
@@ -73,7 +79,10 @@ interface Damage {
   readonly isUnproven?: boolean;
 }
 
-/** The largest database that is copied into memory. One at the default capacity fits. */
+/**
+ * The largest database that is copied into memory. The database of a grove with the default size limit always
+ * fits.
+ */
 const imageBytesMax = 100 * 1_048_576;
 
 /** What a leader's operator can do about a damaged database. */
@@ -86,8 +95,9 @@ const leaderAdvice =
  */
 export function openOrHeal(opening: Opening): Opened {
   const { directory, recoveryFile, diskReserve } = opening;
-  // Refuse a recovery file with state of an extension that this node lacks. The next recovery file would
-  // leave that state out, and a healing would lose it.
+  // The recovery file may hold the state of an extension, such as apps. Refuse to start without that
+  // extension. The next recovery file would leave its state out, and the state would be lost if the database
+  // then had to be rebuilt.
   if (opening.extension === undefined && recoveryFile !== null && hasExtensionState(recoveryFile.node))
     throw new StoreError(
       'newer_schema',
@@ -100,20 +110,22 @@ export function openOrHeal(opening: Opening): Opened {
   try {
     const held = lock ?? diskReserve.withRoom(() => lockDirectory(directory, opening.log));
     lock = held;
-    // The log cannot be judged on a disk whose reads have been failing for a long time.
+    // Check whether the write-ahead log belongs to this database. Skip that if reads have been failing for a
+    // long time, because the check has to read both files.
     if (!opening.healsUnreadable)
       diskReserve.withRoom(() => settleLog(directory, recoveryFile, opening.warn));
     const onDisk = () => (member === null ? openAsItIs(opening, held) : openMember(member, held));
     return { ...diskReserve.withRoom(onDisk), lock, unwritable: null };
   } catch (error) {
     const isUnwritable = error instanceof StoreError && (error.code === 'disk_full' || error.code === 'io');
-    // A node that is still enrolling gets no copy in memory, because that would forget the id with which it
-    // enrols.
+    // A node that is still enrolling does not run on a copy in memory. It would forget the machine id with
+    // which it enrolled at its next start, and the leader refuses the same key with another id.
     if (isUnwritable && member !== null && member.recoveryState.is !== 'enrolling') {
       const unwritable = accessError(directory) ?? error;
       return { ...openCopy(member, unwritable), lock, unwritable };
     }
-    // Release only a lock that this call has taken. A running node keeps its own for its next try.
+    // Release the lock only if this call has taken it. A running node keeps its lock for its next attempt to
+    // open the database.
     if (lock !== opening.lock) lock?.release();
     throw error;
   }
@@ -193,9 +205,9 @@ function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
 
 // g[impl healing.read-errors]
 /**
- * A database has a bad block only if the disk delivers the new file and then still refuses the old one. The
- * order matters, because a disk may recover between any two reads. Throws if the new file is unreadable too,
- * because the whole disk is then at fault.
+ * Whether the old database is unreadable because of a bad block, and not because the whole disk fails. That
+ * is so only if the new file can be read, and reading the old one still fails afterwards. The order matters,
+ * because a disk may recover between any two reads. Throws if the new file is unreadable too.
  */
 function hasBadBlock(directory: string, newName: string): boolean {
   const unread = readError(directory, [newName]);
@@ -205,8 +217,9 @@ function hasBadBlock(directory: string, newName: string): boolean {
 
 // g[impl healing.read-errors]
 /**
- * Opens the store, and tells damage from failed reads. Throws `corrupt` only if the damage shows both before
- * and after the disk has delivered every byte.
+ * Opens the store, and tells real damage from failed reads, which SQLite may report in the same way. After a
+ * failure it reads every byte of the files, and then opens the store again. So it throws `corrupt` only if
+ * the files are readable and the damage shows both times.
  */
 function openReadable(directory: string, open: () => NodeStore): NodeStore {
   try {
@@ -219,7 +232,10 @@ function openReadable(directory: string, open: () => NodeStore): NodeStore {
   }
 }
 
-/** Reads every row that the recovery file needs, whose damage SQLite does not always notice. */
+/**
+ * Reads every row from which the recovery file is built, so that damage in them shows now. SQLite's own check
+ * does not always notice damage inside a row.
+ */
 function withRowsRead(store: NodeStore): NodeStore {
   closingOnError(store, () => recoveryStateOf(store));
   return store;
@@ -230,7 +246,8 @@ function withRowsRead(store: NodeStore): NodeStore {
 function openSound(open: () => NodeStore, opening: MemberOpening): NodeStore | Damage {
   try {
     const store = open();
-    // A database that has fallen back may show the node as the leader that it was before a hand-over.
+    // A database that has lost its last writes is unsound even if it shows this node as the leader, because
+    // the node may have handed the grove over in the lost writes.
     const isSound = () =>
       !hasFallenBack(store, opening) && (store.repaired?.lostSeq == null || store.recording.leads());
     if (closingOnError(store, isSound)) return store;
@@ -296,8 +313,8 @@ function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
       ? { cause: 'the database cannot be read' }
       : openSound(() => withRowsRead(open(image)), opening);
   const store = 'cause' in found ? open(healed(opening, found.cause)) : found;
-  // Keep the earlier note on healing. The copy has healed nothing and lost nothing, because the database on
-  // the disk may be sound.
+  // Keep the note about the last real healing. Building this copy in memory does not count as a healing or as
+  // a loss of data, because the database on the disk may be sound.
   if (store !== found) store.keepNotes(healingNote.of(opening.recoveryState.healing));
   const refuse = (): never => {
     throw error;

@@ -1,4 +1,7 @@
-/** What the recovery file and the healing need of a database, beyond the port of the store. */
+/**
+ * The database functions that are needed to write the recovery file and to rebuild a damaged database, and
+ * that the `GroveStore` interface does not have.
+ */
 
 import { recordSerialNote } from '../../ports/index.ts';
 import type { GroveFloor, PeerRow } from '../../ports/store.ts';
@@ -8,9 +11,11 @@ import type { GroveTables } from '../grove-tables.ts';
 export interface Recording {
   /** Whether this node is the leader. The answer does not require reading the payload. */
   leads(): boolean;
-  /** The rows of the address book that have an address, or have had a link. */
+  /**
+   * The rows of the address book for peers that have a known address, or that this node has been linked with.
+   */
   reachedPeers(): readonly PeerRow[];
-  /** The floor of the grove that the node left last. */
+  /** The highest version that the node held in the grove that it left last (the floor). */
   lastFloor(): GroveFloor | null;
   keepFloor(floor: GroveFloor): void;
   /**
@@ -44,8 +49,9 @@ export function recordingOf(
       const stored = notes.note(recordSerialNote);
       const recordSerial = Math.max(recorded, stored ?? 0) + 1;
       connection.writeUnflushed(() => notes.put(recordSerialNote.of(recordSerial)));
-      // Copy the first serial number into the database file at once, so that it survives a loss of the log. A
-      // database without a number counts as one from a release without recovery files.
+      // Copy the first serial number into the database file at once, so that it survives a loss of the
+      // write-ahead log. Otherwise that loss would go unnoticed, because a database without a serial number
+      // is assumed to come from a release that had no recovery files.
       if (stored === undefined) connection.pragma('wal_checkpoint(PASSIVE)');
       return recordSerial;
     },

@@ -1,11 +1,14 @@
 /**
  * Decides when the recovery file is written.
  *
- * A recovery file that lags lets a damaged member fall back to an older version, but each write wears an SD
- * card. Falling back does harm only when an app has used the newer version, so an app asks for the recovery
- * file before it runs. Otherwise the first change after a calm time is written at once, and a burst of
- * changes when it has ended. A budget bounds the writes of a grove that never calms down. Only decisions (a
- * join, a removal, a definition, a hold, a key, the verdict on a change) do not wait for the budget.
+ * If the file lags behind, a member whose database is damaged falls back to an older version. But each write
+ * wears an SD card. Falling back does harm only when an app has used the newer version, so an app asks for
+ * the file to be written before it runs. Otherwise the first change after a quiet period is written at once,
+ * and a burst of changes is written when it has ended.
+ *
+ * A budget limits the writes in a grove that changes all the time. Only *decisions* do not wait for the
+ * budget: joining a grove, being removed, a change to an app's definition or hold, a change to the operators'
+ * keys, and the verdict on an app's change.
  *
  * Building the recovery file reads the payload and every app, so it is built only when a write is due or a
  * decision may have been stored.
@@ -60,14 +63,20 @@ export class RecoveryFileKeeper {
   #retryMs = retryMsMin;
   readonly #parts: KeeperParts;
   #machine: (() => HostState) | null = null;
-  /** The JSON of the content that both copies have; empty when that is not known. */
+  /**
+   * The JSON of the content that both copies of the recovery file have on the disk. It is empty when that is
+   * not known.
+   */
   #onDisk = '';
   #seen = { changes: -1, json: '' };
   #content: Content | null = null;
   #writtenMs = Number.NEGATIVE_INFINITY;
   #versionMs = Number.NEGATIVE_INFINITY;
   #mayHaveDecision = false;
-  /** The time at which the budget of writes is full again. */
+  /**
+   * Writes of the recovery file are rate-limited, as by a token bucket. This is the time at which the bucket
+   * is full again.
+   */
   #spentUntilMs = Number.NEGATIVE_INFINITY;
   #pauseMs = lookAfterMs;
   #timer: unknown = null;
@@ -86,7 +95,10 @@ export class RecoveryFileKeeper {
     return this.repair();
   }
 
-  /** Rewrites both copies, unless they are intact and match the current state of this database. */
+  /**
+   * Rewrites both copies of the recovery file, unless they are intact and match the current state of the
+   * database.
+   */
   repair(): Promise<void> {
     const hasFailed = this.failure !== null;
     this.failure = null;
@@ -117,8 +129,8 @@ export class RecoveryFileKeeper {
   }
 
   /**
-   * Notes that the store was used and may have changed. The check for changes follows when a write is
-   * allowed.
+   * Notes that the store was used and may have changed. The store is compared with the recovery file once the
+   * rate limit allows the next write.
    */
   touch(): void {
     if (this.#timer !== null) return;
@@ -126,7 +138,8 @@ export class RecoveryFileKeeper {
   }
 
   /**
-   * Notes that the store may have stored a decision. The check for changes then does not wait for the budget.
+   * Notes that the store may have stored an urgent change (a decision), such as a revoked key. The store is
+   * then compared with the recovery file without waiting for the rate limit.
    */
   hurry(): void {
     if (!this.#mayHaveDecision) this.#lookIn(this.#pauseMs);
@@ -141,8 +154,9 @@ export class RecoveryFileKeeper {
   }
 
   /**
-   * Whether a version gives the node another role or term than its recovery file has, removes it, or takes it
-   * back.
+   * Whether a version changes the node's position in the grove, compared with its recovery file. That is so
+   * if the node becomes or ceases to be the leader, is removed or listed again, or if the chain of leaders'
+   * terms changes.
    */
   changesPlace({ role, revokesUs, version }: PayloadCommit): boolean {
     const node = this.newest?.node;
@@ -186,7 +200,10 @@ export class RecoveryFileKeeper {
     }, delayMs);
   }
 
-  /** The earliest time at which a change other than a decision may be written. */
+  /**
+   * The earliest time at which an ordinary change may be written to the recovery file. Urgent changes (see
+   * `decisionsIn`) do not wait for it.
+   */
   #dueMs(): number {
     const quietFromMs = Math.max(this.#versionMs, this.#writtenMs) + quietMs;
     return Math.max(
@@ -208,8 +225,8 @@ export class RecoveryFileKeeper {
     if (!isDue && decisionsIn(this.#content, extension) === decisionsIn(this.newest, extension))
       return this.touch();
     this.#writtenMs = nowMs;
-    // An early write for a decision is not charged to the budget, because that could delay later writes for
-    // hours.
+    // An urgent write that is made before its time does not count against the rate limit. Many such writes
+    // could otherwise delay the ordinary ones for hours.
     if (isDue) this.#spentUntilMs = Math.max(this.#spentUntilMs, nowMs) + writeEarnedEveryMs;
     await this.#write();
   }
@@ -265,8 +282,9 @@ export class RecoveryFileKeeper {
 }
 
 /**
- * The parts of a recovery file that come from decisions, as JSON. Without them a healed node would act
- * against a decision, or would not find back to its grove.
+ * The parts of a recovery file whose changes must be written at once, as JSON. If they were outdated, a node
+ * that rebuilt its database would act against a decision, such as the revocation of a key, or could not reach
+ * its grove again.
  */
 function decisionsIn(content: Content | null, extension: StoreExtension | undefined): string {
   const node = content?.node;

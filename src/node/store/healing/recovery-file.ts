@@ -1,11 +1,13 @@
 /**
- * The two copies of a node's recovery file on the disk. Each has a line with a SHA-256, and a line with the
- * JSON that it covers.
+ * Reads and writes the two copies of a node's recovery file. Each copy has two lines: a SHA-256 checksum, and
+ * the JSON that it covers.
  *
  * Each copy is overwritten in place and flushed before the next is touched, so a power cut spoils at most
- * one. A write renames nothing, so it needs no room and touches no directory as long as the file stays within
- * its last block. Only the blocks that differ are written, so the parts that are long and seldom change come
- * first: the long values, each stored once under its hash, and the definitions of apps.
+ * one. No file is renamed, so a write needs no free space and touches no directory, as long as the file does
+ * not grow by a block.
+ *
+ * Only the blocks that differ are written. So the parts that are long and seldom change come first: the long
+ * values, each stored once under its hash, and the definitions of apps.
  */
 
 import {
@@ -33,7 +35,7 @@ export interface HostState {
   readonly key: string;
   /** The content of `apps.key` in base64. Absent until the node has sealed something. */
   readonly appsKey?: string;
-  /** The node has the file that makes it listen on all addresses. */
+  /** Whether the data directory has the marker file that makes the node listen on all addresses. */
   readonly listensEverywhere: boolean;
 }
 
@@ -44,8 +46,9 @@ export interface RecoveryFile {
    */
   readonly serial: number;
   /**
-   * The node stopped cleanly, and its log was copied into the database file. No write can be lost then, so an
-   * older database must have been put there by an operator.
+   * Set if the node stopped cleanly, and its write-ahead log was copied into the database file. No write can
+   * be lost after that. If the database is older than this recovery file all the same, an operator must have
+   * put it there.
    */
   readonly isClosed?: true;
   readonly machine: HostState;
@@ -76,8 +79,9 @@ export function readRecoveryFile(directory: string): RecoveryFile | null {
 }
 
 /**
- * Writes both copies, and waits for the disk on another thread. After a failed write, pass `all`, because the
- * system's cache may then have blocks that the disk lacks. Rejects with the errors of the file system.
+ * Writes both copies of the recovery file, and waits for the disk on another thread. `blocks` says whether
+ * unchanged blocks are written too. Pass `all` after a failed write, because the page cache may then show
+ * blocks that never reached the disk. Rejects with the errors of the file system.
  */
 export async function writeRecoveryFile(
   directory: string,
@@ -96,7 +100,8 @@ export async function writeRecoveryFile(
   const copies = recoveryFileNames
     .map((name) => join(directory, name))
     .map((path) => ({ path, held: readCopy(path) }));
-  // Write a damaged copy first, so that the only intact one is not touched before there is another.
+  // If one copy is damaged, write that one first, so that the only intact copy is not touched before there is
+  // another.
   if (jsonIn(copies[1]?.held ?? nothing) === null) copies.reverse();
   for (const { path, held } of copies) await overwrite(path, bytes, blocks === 'all' ? nothing : held);
 }

@@ -1,7 +1,7 @@
 /**
- * The state in the recovery file of a node: what it cannot fetch from its grove when its database is lost. It
- * is made from the database alone, and holds no time of day and no counter, so two states differ only if
- * something has changed that is worth a write.
+ * The state in a node's recovery file: everything that the node cannot fetch from its grove when its database
+ * is lost. It is made from the database alone, and holds neither the current time nor a counter. So two
+ * states differ only if something has changed that is worth a write.
  */
 
 import type { GroveFloor } from '../../ports/store.ts';
@@ -11,13 +11,13 @@ import type { OperatorKey } from '../operator-keys.ts';
 export type RecoveryState =
   /**
    * `new` is a node without a grove or token, which has no state to restore. A recovery file on the disk may
-   * also say `leader` and nothing else.
+   * also have `is: 'leader'` without any of the fields of `LeaderState`.
    */
   { readonly is: 'leader' | 'new' } | LeaderState | HealableState;
 
 /**
- * The state of a leader. A leader does not heal, but uses its recovery file when a sound database has lost
- * its last writes.
+ * The recovery state of a leader. A leader does not rebuild a damaged database, but it uses its recovery file
+ * when a sound database has lost its last writes.
  */
 export type LeaderState = { readonly is: 'leader'; readonly way: RejoinRoute } & LocalState;
 
@@ -34,11 +34,13 @@ export type LocalState = {
   /** Long values to which the extension's fields refer, each once and by its hash. */
   readonly longValues?: { readonly [hash: string]: unknown };
   readonly operatorKeys: readonly OperatorKey[];
-  /** The keys that a restore has suspended. */
+  /**
+   * The operator keys that came back with a restored backup, and that are suspended until they are confirmed.
+   */
   readonly unconfirmedKeys?: readonly string[];
   /**
-   * The id that the machine showed when it enrolled with a token. With any other id, the leader would refuse
-   * it as a copy.
+   * The id that the machine showed when it enrolled with a token. If the node showed another id later, the
+   * leader would take it for a clone of the machine and refuse it.
    */
   readonly machineId: string | null;
   readonly healing: Healing | null;
@@ -54,7 +56,7 @@ export function hasLocalState(
   return recoveryState !== undefined && 'operatorKeys' in recoveryState;
 }
 
-/** Whether an extension has put anything into the recovery file but empty lists. */
+/** Whether the recovery file has any state of an extension. Empty lists do not count. */
 export function hasExtensionState(recoveryState: RecoveryState): boolean {
   const own = ['is', 'way', 'floor', 'operatorKeys', 'unconfirmedKeys', 'machineId', 'healing'];
   return Object.entries(recoveryState).some(

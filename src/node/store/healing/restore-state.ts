@@ -15,7 +15,10 @@ import type { LeaderState, LocalState } from './recovery-state.ts';
 export interface Incident {
   /** The time of the incident, in RFC 3339 UTC. */
   readonly at: string;
-  /** Differs between members, so that the same loss at the same moment gets another id on each. */
+  /**
+   * A value that differs between members, so that two members that lose data at the same moment get different
+   * incident ids.
+   */
   readonly salt: string;
 }
 
@@ -25,7 +28,8 @@ export interface Incident {
  * database keeps its low serial number until the next recovery file is written.
  */
 export function restoreLeader(store: NodeStore, recoveryState: LeaderState, at: string): void {
-  // Set the floor at the recorded version, so that the leader never signs a number a second time.
+  // Store the recorded version as the highest one seen (the floor), so that the leader never signs two
+  // versions with the same number.
   awaitVersion(store, recoveryState.way, recoveryState.way.confirmed.seq);
   restoreKeys(store, recoveryState);
   store.extension?.restore(store, recoveryState, {
@@ -38,7 +42,8 @@ export function restoreLeader(store: NodeStore, recoveryState: LeaderState, at: 
 
 // g[impl healing.floor]
 /**
- * Stores a floor at `seqMax` in the term of the recorded version, and makes the apps wait for that version.
+ * Makes the node refuse versions below `seqMax` in the leader's term that its recovery file names. It also
+ * makes the apps wait until the node has the recorded version again.
  */
 export function awaitVersion(store: NodeStore, rejoinRoute: RejoinRoute, seqMax: number): void {
   const { groveId, beginner, confirmed } = rejoinRoute;
@@ -47,7 +52,8 @@ export function awaitVersion(store: NodeStore, rejoinRoute: RejoinRoute, seqMax:
 }
 
 /**
- * Keeps the apps waiting for the recorded version, and notes the addresses of the members that may have it.
+ * Keeps the apps waiting until the node has the version that its recovery file names. It also adds the
+ * members that may have that version to the address book.
  */
 export function holdApps(store: NodeStore, rejoinRoute: RejoinRoute): void {
   store.keepNotes(rejoinRouteNote.of(rejoinRoute));

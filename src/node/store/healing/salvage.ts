@@ -1,6 +1,7 @@
 /**
- * Copies the rows that can still be read from a damaged database into a new one in memory. It goes by the
- * whole schema of `migrations`, so that a store without an extension saves the extension's rows too.
+ * Copies the rows that can still be read from a damaged database into a new one in memory. It copies every
+ * table that the migrations create, so an extension's rows are saved even if the store runs without that
+ * extension.
  */
 
 import { SqlConnection, type SqlValue } from '../database.ts';
@@ -39,7 +40,10 @@ export function salvage(damaged: SqlConnection | null): Salvage {
   return { image: fresh.image(), isWhole: (table) => whole.has(table) };
 }
 
-/** Tables named `grove_…` whose rows are about this machine and its apps. */
+/**
+ * The tables that are kept when the grove's data is dropped. Their names begin with `grove_`, but their rows
+ * are about this machine and its apps.
+ */
 const ownTables = [
   'grove_floors',
   'grove_former_labels',
@@ -107,7 +111,11 @@ function hasWholeJson(row: Row): boolean {
   );
 }
 
-/** Deletes the rows whose parent row is lost, and the mappings that have lost their progress. */
+/**
+ * Deletes the rows whose foreign key refers to a row that was lost. It also deletes each mapping (an app
+ * param that follows a param) whose app was lost, or whose row in `grove_mapping_progress` was lost. That row
+ * records which change the app param took last.
+ */
 function deleteOrphans(fresh: SqlConnection): void {
   if (!tablesOf(fresh).includes('apps')) return;
   fresh.execute(`DELETE FROM grove_param_mappings WHERE app_name NOT IN (SELECT name FROM apps)
@@ -122,8 +130,8 @@ function deleteOrphans(fresh: SqlConnection): void {
 }
 
 /**
- * Null when damage makes the step fail. Damage also shows as a missing table, a broken constraint, or a text
- * that is no JSON.
+ * Runs `read`, and returns null if it fails because of damage. Damage can also show as a missing table, a
+ * broken constraint, or a text that is not JSON.
  */
 function readable<Result>(read: () => Result): Result | null {
   return unlessFailing(read, (error) => error instanceof SyntaxError || isSqliteError(error));

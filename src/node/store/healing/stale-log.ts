@@ -2,13 +2,16 @@
  * Tells a write-ahead log that belongs to its database from one that an earlier copy of the directory has
  * left behind.
  *
- * SQLite checks a log only against itself: its salts and checksums say nothing about the database file. So it
- * lays the pages of an old log over a newer file, and writes them into that file when a connection closes.
+ * SQLite checks a log only against itself: its salts and checksums say nothing about the database file. So
+ * SQLite lays the pages of an old log over a newer file, and writes them into that file when a connection
+ * closes.
  *
- * To detect this, the database is read twice without a write: once as the file alone, and once with the log.
- * A checkpoint flushes the log before it touches the file, so no counter of a sound file is ahead of its own
- * log. An orderly stop is noted in the recovery file, and the next start raises the recovery file's serial
- * number before it answers anybody.
+ * To detect this, the database is opened read-only twice, once without the log and once with it, and counters
+ * that only ever rise are compared. A checkpoint flushes the log before it touches the file, so no counter of
+ * a sound file is ahead of its own log.
+ *
+ * The recovery file gives a second clue. It records a clean stop, and the next start raises its serial number
+ * before the node answers anybody. So a log that adds nothing to a cleanly stopped database is stale.
  *
  * What must always hold: the log that a killed process or a power cut leaves is judged `own`, even if a
  * checkpoint has left the file half written.
@@ -37,8 +40,8 @@ type LogVerdict = 'own' | 'stale' | 'doubtful';
 
 const counterNames = ['serial', 'schema', 'event', 'audit'] as const;
 /**
- * The counters of a database, which never fall. A missing one is NaN, which is neither below nor above
- * another.
+ * Numbers in a database that only ever rise, and so show which of two states is newer. A missing number is
+ * NaN, which is neither below nor above another.
  */
 type Counters = { readonly [Name in (typeof counterNames)[number]]: number };
 
@@ -47,8 +50,9 @@ const asidePrefix = 'log-check-';
 
 // g[impl healing.stale-log]
 /**
- * Sets a stale log aside, before a node opens its database. A doubtful log throws `corrupt`, unless the node
- * is one that can heal any damage that the log causes.
+ * Runs before a node opens its database, and moves a write-ahead log aside if it was left by an earlier copy
+ * of the directory. If that cannot be decided, it throws `corrupt`. A member only gets a warning in that
+ * case, because it can rebuild its database if the log damages it.
  */
 export function settleLog(directory: string, recoveryFile: RecoveryFile | null, warn?: StoreLog): void {
   const path = join(directory, logName);
@@ -79,7 +83,8 @@ export function judgeLog(directory: string, recoveryFile: RecoveryFile | null): 
   const hasBoth = () => statSync(path, { throwIfNoEntry: false })?.size && hasLogHeader(directory);
   if (!withRereads(() => wrapErrors(path, hasBoth)) || compare(directory, recoveryFile) === 'own')
     return 'own';
-  // A failed read looks like damage, so the finding must hold again after the disk has delivered every byte.
+  // A failed read looks like damage. So make sure that every byte of the files can be read, and then compare
+  // again.
   const unread = readError(directory);
   if (unread !== null) throw unread;
   return compare(directory, recoveryFile);
@@ -110,13 +115,14 @@ function deleteAll(directory: string, prefix: string): void {
 }
 
 /**
- * Throws `corrupt` if the log does not belong to the database. It is meant for other programs that open a
- * node's database, and skips a running node, which judged its log at its start.
+ * Throws `corrupt` if the write-ahead log does not belong to the database. It is meant for other programs
+ * that open a node's database. It checks nothing while the node runs, because the node checked its log when
+ * it started.
  */
 export function refuseStaleLog(directory: string): void {
   const recoveryFile = readRecoveryFile(directory);
-  // After a clean stop the pid file is not believed. A copied directory has the pid of the original, which
-  // may belong to any process here.
+  // If the recovery file records a clean stop, ignore the pid file. In a copied directory it holds the pid of
+  // the original node, which may belong to any process on this machine.
   if (!recoveryFile?.isClosed && runningPid(directory) !== null) return;
   const verdict = judgeLog(directory, recoveryFile);
   if (verdict !== 'own') throw logError(directory, verdict);
