@@ -1,7 +1,7 @@
 /**
- * Ed25519 in plain JavaScript, for the browser and the interoperability tests. A daemon may
- * put a faster library behind the same interface; both must pass the same contract suite, because two nodes
- * that disagree about one signature no longer agree about the grove.
+ * Ed25519 in plain JavaScript, for the browser and the interoperability tests. A daemon may put a faster
+ * library behind the same interface. Both must pass the same contract tests, because two nodes that disagree
+ * about one signature would end up with different versions.
  */
 import { etc, getPublicKey, hashes, Point, sign } from '@noble/ed25519';
 import { sha512 } from '@noble/hashes/sha2.js';
@@ -10,7 +10,8 @@ import { decodeHex, encodeHex, isHex } from '../encoding/hex.ts';
 import { sha256Hex } from './hash.ts';
 import { fingerprintOfKey, publicKeyRefusal, signatureRefusal } from './keys.ts';
 
-// `hashes.sha512` is global to the package: keep the faster implementation that a node may have installed.
+// `hashes.sha512` is a global of the Ed25519 package. Set it only if it is unset, because a node may already
+// have installed a faster implementation.
 hashes.sha512 ??= sha512;
 
 const groupOrder = Point.CURVE().n;
@@ -33,9 +34,9 @@ export function signerOfSeed(seed: string) {
 /**
  * True when `signature` (128 hex) by `publicKey` (64 hex) over `message` is valid. Never throws.
  *
- * This is RFC 8032's equation without the cofactor, compared as bytes. The library's own `verify` multiplies
- * by the cofactor even in its strict mode, and so accepts signatures with a small-order part that OpenSSL
- * refuses; the points and the hash are the library's.
+ * This checks RFC 8032's equation without the cofactor, and compares the result as bytes. It uses the library
+ * only for the curve arithmetic and the hash. The library's own `verify` multiplies by the cofactor even in
+ * its strict mode, and so accepts signatures with a small-order part, which OpenSSL refuses.
  */
 export function verifyEd25519(signature: string, message: Uint8Array, publicKey: string): boolean {
   if (publicKeyRefusal(publicKey) !== null || signatureRefusal(signature) !== null) return false;

@@ -1,7 +1,7 @@
 /**
  * HPKE (RFC 9180) for one message in base mode: DHKEM(X25519, HKDF-SHA256), HKDF-SHA256, ChaCha20-Poly1305.
- * The curve, the cipher and the hash are the library's; its steps are the RFC's. A daemon puts a faster
- * library behind `Sealing`.
+ * The curve, the cipher and the hash come from a library, and this file combines them as the RFC prescribes.
+ * A daemon puts a faster library behind `Sealing`.
  */
 
 import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
@@ -19,7 +19,10 @@ export type Agree = (publicKey: Uint8Array) => Uint8Array | null;
 
 /** The operations that a crypto library supplies for sealing one message. */
 export interface Sealing {
-  /** Makes a key pair for this message. Null for a public key of small order. */
+  /**
+   * Makes a one-time key pair for this message, and computes the secret that it shares with the recipient's
+   * public key. Returns null if that key is of small order.
+   */
   agreeOnce(publicKey: Uint8Array): OneTimeAgreement | null;
   hmacSha256(key: Uint8Array, message: Uint8Array): Uint8Array;
 }
@@ -46,7 +49,7 @@ interface HpkeContext {
   readonly aad?: Uint8Array;
 }
 
-/** The X25519 key that belongs to a node's Ed25519 key in hex. */
+/** Converts a node's Ed25519 public key, given in hex, to the corresponding X25519 key. */
 export function montgomeryOf(publicKey: string): Uint8Array {
   return ed25519.utils.toMontgomery(hexToBytes(publicKey));
 }

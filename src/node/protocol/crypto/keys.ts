@@ -1,6 +1,7 @@
 /**
- * Ed25519 public keys: their SubjectPublicKeyInfo, the fingerprint that names a node, and which keys and
- * signatures are refused before any library is asked about them.
+ * Helpers for Ed25519 public keys: their SubjectPublicKeyInfo encoding, and the fingerprint that identifies a
+ * node. This file also has the checks that refuse bad keys and signatures before they reach any crypto
+ * library.
  */
 
 import { assert } from '../assert.ts';
@@ -12,7 +13,7 @@ import { sha256Hex } from './hash.ts';
 type KeyRefusal = 'malformed' | 'non_canonical' | 'small_order';
 export type SignatureRefusal = 'malformed' | 'unreduced' | 'small_order';
 
-/** Everything of an Ed25519 SubjectPublicKeyInfo that stands before the 32 bytes of the key. */
+/** The fixed bytes that come before the 32 bytes of the key in an Ed25519 SubjectPublicKeyInfo. */
 const spkiPrefix = decodeHex('302a300506032b6570032100');
 const spkiBytes = 44;
 
@@ -24,8 +25,8 @@ const fieldPrime = 'edffffffffffffffffffffffffffffffffffffffffffffffffffffffffff
 const groupOrder = 'edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010';
 
 /**
- * The points whose order divides eight, with either sign of x: under such a key anybody can sign anything.
- * A test derives the list from the curve.
+ * The curve points whose order divides eight, with either sign of x. If such a point were accepted as a
+ * public key, anybody could forge its signatures. A test derives this list from the curve.
  */
 const smallOrderPoints: ReadonlySet<string> = new Set([
   '0100000000000000000000000000000000000000000000000000000000000000',
@@ -54,9 +55,9 @@ export function isPublicKey(value: unknown): value is string {
 }
 
 /**
- * Says why a signature in hex is refused whatever the message is: it does not have 64 bytes, its S is not
- * reduced, or its R is of small order, which only a forger of ambiguous signatures would choose. Returns null
- * if the verification equation has to decide.
+ * Says why a signature in hex must be refused, whatever the message is. It is refused if it is not 64 bytes
+ * long, if its S is not reduced, or if its R is of small order. Only an attacker who wants verifiers to
+ * disagree would choose such an R. Returns null if the signature has to be verified normally.
  */
 export function signatureRefusal(signature: string): SignatureRefusal | null {
   if (!isHex(signature, 64)) return 'malformed';
@@ -90,13 +91,19 @@ export function shortFingerprint(fingerprint: string): string {
   return fingerprint.slice(0, 8);
 }
 
-/** The encoding's y, without the sign bit of x, must be below the field's prime. */
+/**
+ * Whether a curve point is encoded canonically. Its y coordinate, which is the encoding without the sign bit
+ * of x, must be below the field's prime.
+ */
 function pointIsCanonical(encoded: string): boolean {
   const hasHighestTop = encoded.endsWith('7f') || encoded.endsWith('ff');
   return !hasHighestTop || isBelow(`${encoded.slice(0, -2)}7f`, fieldPrime);
 }
 
-/** Compares two little-endian numbers of 32 bytes in lowercase hex, whose digits sort as their values do. */
+/**
+ * Whether `left` is less than `right`. Both are little-endian numbers of 32 bytes in lowercase hex. The
+ * digits can be compared by character code, because those codes are in the same order as their values.
+ */
 function isBelow(left: string, right: string): boolean {
   for (let index = 62; index >= 0; index -= 2) {
     const difference =

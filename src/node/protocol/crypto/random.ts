@@ -1,6 +1,6 @@
 /**
- * A seeded random generator with a plain JSON state. A seed gives the same numbers on every machine. For
- * choices and jitter, never for keys. (sfc32, by Chris Doty-Humphrey.)
+ * A seeded random generator (sfc32, by Chris Doty-Humphrey) whose state is plain JSON. A seed gives the same
+ * numbers on every machine. Use it for random choices and jitter, and never for keys.
  */
 import { assert } from '../assert.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Builds the bytes to hash and sign: a domain, a zero byte, and the canonical bytes. A signature made for one
- * domain is invalid in another.
+ * Builds the bytes that are hashed and signed: a domain, which is a text that names the signature's purpose,
+ * then a zero byte, and then the canonical bytes. A signature that was made for one domain is invalid in
+ * another.
  */
 import { joinBytes, utf8Bytes } from '../encoding/bytes.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
@@ -53,7 +54,10 @@ const prefixes = new Map<SignatureDomain, Uint8Array>();
 /** Maps canonical bytes to the larger buffer that holds them with their domain in front. */
 const withDomain = new WeakMap<Uint8Array, Uint8Array>();
 
-/** Joins the canonical bytes of a payload behind their domain, so that hashing them needs no copy. */
+/**
+ * Joins the pieces of a payload's canonical bytes, and returns them. They are placed in a buffer that has the
+ * signature domain in front of them, so that hashing and signing them later needs no copy.
+ */
 export function joinCanonical(pieces: readonly Uint8Array[]): Uint8Array {
   const signed = joinBytes([utf8Bytes(signatureDomains.payload), ...pieces]);
   const canonical = signed.subarray(signatureDomains.payload.length);

@@ -5,7 +5,10 @@
  */
 import { addressBytesMax } from '../limits.ts';
 
-/** What an address is good for. Only `unicast`, and on one machine `loopback`, can be dialled. */
+/**
+ * The class of an IP address. Only `unicast` addresses can be dialled, and `loopback` ones if both nodes are
+ * on one machine.
+ */
 export type AddressKind =
   | 'unicast'
   | 'loopback'
@@ -43,7 +46,7 @@ export function formatAddress(address: Pick<Address, 'family' | 'ip' | 'port'>):
   return address.family === 4 ? `${address.ip}:${address.port}` : `[${address.ip}]:${address.port}`;
 }
 
-/** `host` is a name, or an IP address without brackets. */
+/** Joins a host and a port. `host` is a name, or an IP address without brackets. */
 export function formatHostPort(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

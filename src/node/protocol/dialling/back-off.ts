@@ -29,7 +29,7 @@ export function restDelay(failures: number, timings: DialTimings, random: Random
 }
 
 // g[impl dial.round]
-/** The mean time between rounds with a random jitter of a fifth. */
+/** Draws the time until the next round of dialling: the mean time, with a random jitter of up to a fifth. */
 export function roundDelay(timings: DialTimings, random: RandomState): Drawn<number> {
   return jitter(timings.roundMs, roundJitter, random);
 }

@@ -1,7 +1,10 @@
 /**
- * The address book: what a node knows about reaching each member. Rows are plain JSON and never changed in
- * place. The addresses of a row stand in the order they are dialled in: configured, then proven ones (the
- * latest proof first), then hints (the newest first).
+ * The address book, which holds what a node knows about how to reach each member. Its rows are plain JSON,
+ * and are never changed in place.
+ *
+ * The addresses of a row are in the order in which they are dialled. Configured addresses come first. Next
+ * are proven ones, at which a handshake has shown the member's key, with the latest first. Last are hints,
+ * which are unverified addresses from peers, with the newest first.
  */
 
 import { namesPerPeerMax } from '../limits.ts';
@@ -19,9 +22,11 @@ import { normalisePeerAddress, parseNamedAddress } from './named-address.ts';
 type AddressSource = 'configured' | 'verified' | 'hint';
 
 /**
- * What is known about whether an address can be dialled. `dialled` means that a dial of this node reached the
- * member there, and `marked` that a hint says another node's dial did. `source` means that the address is
- * known only as the source of an inbound link, and may be the mapping of a NAT.
+ * What is known about whether an address can be dialled.
+ * - `dialled`: this node has dialled the address, and reached the member.
+ * - `marked`: a peer says that another node has done so.
+ * - `source`: the address is known only because an inbound link came from it. It may be a temporary mapping
+ *   of a NAT, which accepts no new connections.
  */
 type AddressReach = 'dialled' | 'marked' | 'source';
 
@@ -34,15 +39,18 @@ export interface KnownAddress {
   readonly source: AddressSource;
   /** True once a handshake at this address has shown the member's fingerprint. */
   readonly proven: boolean;
-  /** The peer that sent a hint; null when unknown, and for every other source. */
+  /**
+   * If the address is a hint, the peer that sent it. Null if that peer is unknown, or if the address is no
+   * hint.
+   */
   readonly from: string | null;
   /** Absent if nothing is known about whether the address can be dialled. */
   readonly reach?: AddressReach;
 }
 
 /**
- * `dialling`: an attempt is running. `settling`: the handshake is done and the peer has not accepted the link
- * yet. `resting`: the back-off after a failure.
+ * How far a dial to a member has got. `dialling` means that an attempt is running. `settling` means that the
+ * handshake is done, but the peer has not accepted the link yet. `resting` is the back-off after a failure.
  */
 type DialPhase = 'idle' | 'dialling' | 'settling' | 'resting';
 
@@ -55,11 +63,17 @@ export interface BookRow {
   readonly phase: DialPhase;
   /** How many dials in a row have failed to give a link. */
   readonly failures: number;
-  /** Number of consecutive links that closed before they lasted one round, the current link included. */
+  /**
+   * How many links to this member in a row have not lasted for one round of dialling. The current link counts
+   * too, until it has lasted that long.
+   */
   readonly unsteady: number;
   /** The last error, printable, as operators see it. */
   readonly lastError: string | null;
-  /** The running dial is a trade, so its link will replace another link. */
+  /**
+   * The running dial is a trade: the node has enough links, and will close another link if this dial
+   * succeeds.
+   */
   readonly trading: boolean;
   /** The direction of the newest open link to this member, or null if there is no link. */
   readonly direction: 'inbound' | 'outbound' | null;
@@ -68,11 +82,14 @@ export interface BookRow {
   /** The member is on a metered line. */
   readonly metered: boolean;
   /**
-   * Since the last dial, a hint has brought a new address, or has marked an address as one that can be
-   * dialled.
+   * Since the last dial to this member, a peer has sent a new address for it, or has said that one of its
+   * addresses can be dialled.
    */
   readonly isFresh: boolean;
-  /** This node has probed the peer since the link came up. */
+  /**
+   * Since the link opened, this node has tested with a new connection (a probe) whether the peer can be
+   * dialled.
+   */
   readonly isProbed: boolean;
 }
 
@@ -146,7 +163,8 @@ export function proveAddress(
   direction?: 'inbound' | 'outbound' | 'probe',
 ): readonly KnownAddress[] {
   const canonical = normaliseAddress(address);
-  // Behind a proxy the node never learns the IP address of a name.
+  // The address is a host name, as happens behind a proxy, where the node never learns the IP address. So
+  // mark the name itself as successfully dialled.
   if (canonical === null)
     return direction === 'outbound' && known.some((named) => named.address === address)
       ? known.map((named) => (named.address === address ? withReach(named, 'dialled') : named))
@@ -162,9 +180,12 @@ export function proveAddress(
 
 // g[impl dial.reach]
 /**
- * Returns an address's `reach` after a handshake there. A dial to the source address of a recent link passes
- * through that link's NAT mapping, so it does not prove that other dials would work. A probe does prove it,
- * because it comes from a new port, which no mapping lets in.
+ * Returns an address's `reach` after a successful handshake there.
+ *
+ * If the address is known only as the source of an inbound link, a successful dial proves little. It may have
+ * passed through the NAT mapping that the earlier link opened, which other dials cannot use. A successful
+ * probe does prove that the address can be dialled, because a probe comes from a new port, which no such
+ * mapping lets in.
  */
 function reachAfter(
   earlier: KnownAddress | undefined,
@@ -177,8 +198,9 @@ function reachAfter(
 
 // g[impl hint.marks]
 /**
- * Updates the `reach` of known addresses from a hint. An address that the member names itself is not a NAT
- * mapping, while a proven address that it leaves out may be one. Returns `known` itself if nothing changes.
+ * Updates the `reach` of a member's known addresses from a hint that a peer has sent. If the member itself
+ * lists an address as its own, that address is not a NAT mapping. If it omits an address at which it was
+ * seen, that address may be one. Returns `known` itself if nothing changes.
  */
 export function markAddresses(
   known: readonly KnownAddress[],
@@ -212,8 +234,8 @@ export function hasAnswered(row: Pick<SavedRow, 'addresses'> | undefined): boole
 
 // g[impl hint.marks]
 /**
- * Whether this node tells its peers that the member can be dialled. It does so only for an address that it
- * has proven itself.
+ * Whether this node tells its peers that the member can be dialled. It does so only if an address of the
+ * member is known to answer dials, and this node has itself seen the member's key at that address.
  */
 export function isMarkShared(row: Pick<BookRow, 'addresses'> | undefined): boolean {
   return (
@@ -222,8 +244,8 @@ export function isMarkShared(row: Pick<BookRow, 'addresses'> | undefined): boole
 }
 
 /**
- * The member has answered a dial, an operator gave its address, or a link came from an address that no NAT
- * changed.
+ * Whether a dial to the member is likely to be answered. That is so if the member has answered a dial before,
+ * if an operator gave its address, or if its link came from an address that no NAT had changed.
  */
 export function mayAnswer(row: Pick<SavedRow, 'addresses'> | undefined): boolean {
   const isLikely = ({ source, reach }: SavedRow['addresses'][number]) =>
@@ -233,8 +255,9 @@ export function mayAnswer(row: Pick<SavedRow, 'addresses'> | undefined): boolean
 
 // g[impl hint.sources]
 /**
- * Adds hinted addresses of a member, and leaves known addresses as they are. The member's own hints can push
- * out all others, while any other sender may fill only two of the four places for hints.
+ * Adds addresses that a peer has sent for a member (hints), and leaves known addresses as they are. A row
+ * holds at most four hints. Those that the member sends about itself can push out all others, but any other
+ * sender may supply only two of the four.
  */
 export function addHints(
   known: readonly KnownAddress[],
@@ -254,8 +277,8 @@ export function addHints(
 }
 
 /**
- * Moves host names to the front when there are too many hints. An IP address must not push out the name by
- * which a hub is found after it has moved.
+ * When a row has too many hints and the last ones will be dropped, moves the host names to the front. An IP
+ * address must not push out a hub's name, because only the name still finds the hub after it has moved.
  */
 function namesFirst(known: readonly KnownAddress[]): readonly KnownAddress[] {
   const hints = known.filter(({ source }) => source === 'hint');
@@ -265,7 +288,10 @@ function namesFirst(known: readonly KnownAddress[]): readonly KnownAddress[] {
 }
 
 // g[impl dial.wrong-address]
-/** Forgets the `wrong` addresses, at which another key answered, unless they are lasting ones. */
+/**
+ * Forgets the `wrong` addresses, at which a node with another key answered. Addresses for which `isLasting`
+ * is true are kept anyway.
+ */
 export function forgetAddresses(
   known: readonly KnownAddress[],
   wrong: readonly string[],
@@ -274,8 +300,9 @@ export function forgetAddresses(
 }
 
 /**
- * Whether the node keeps an address whatever happens when it dials there. It does if the address has worked
- * for this node or for a peer, or if an operator gave it, which is true of every host name.
+ * Whether the node keeps an address even if dials to it fail or reach another node. It keeps an address that
+ * has worked for this node or for a peer, and one that an operator gave. Every host name comes from an
+ * operator.
  */
 export function isLasting(known: KnownAddress): boolean {
   return known.source !== 'hint' || known.reach === 'marked' || isNamed(known);
@@ -288,7 +315,8 @@ export function isNamed({ address }: Pick<KnownAddress, 'address'>): boolean {
 // g[impl dial.merge]
 /**
  * Adds addresses from an operator or an invite in front of the known ones, because the earlier addresses may
- * be dead. An address that is already proven keeps its entry, which is worth more when it is stored.
+ * be dead. An address that is already proven keeps its entry, because a configured entry would no longer
+ * count as proven after a restart.
  */
 export function addConfigured(
   known: readonly KnownAddress[],

@@ -1,6 +1,7 @@
 /**
- * Selects the addresses of members that a node sends to its peers: proven or first-hand ones only, its own
- * first.
+ * Selects the addresses of members that a node sends to its peers. It sends its own addresses first. Of other
+ * members it sends only addresses that it has proven by a handshake, or that the member itself has
+ * advertised.
  */
 
 import { type Drawn, type RandomState, shuffle } from '../crypto/random.ts';
@@ -62,8 +63,8 @@ export function peerEntriesOf(view: PeersView, fingerprints: readonly string[]):
 
 // g[impl hint.metered]
 /**
- * The entries that are worth their bytes on a metered line: the sender's own, and those of members that can
- * be dialled.
+ * Reduces a list of address entries to those that are worth sending over a metered line: the sender's own
+ * entry, and those of members that can be dialled.
  */
 export function entriesForMetered(entries: readonly PeerEntry[], sender: string): readonly PeerEntry[] {
   return entries.filter(({ fingerprint, dialled }) => dialled === true || fingerprint === sender);
@@ -85,7 +86,8 @@ function entryOf(
   const addresses = tellable(known, listensOnLoopback);
   // g[impl hint.names]
   const names = isOurs ? own.addresses.filter(isNamedAddress).slice(0, namesPerPeerMax) : [];
-  // A node without an address still says how many links it has.
+  // An entry without addresses is left out, except for this node's own, which still tells the peer how many
+  // links this node has.
   if (addresses.length + names.length === 0 && !(isOurs && own.says !== undefined)) return null;
   const says = isOurs
     ? own.says
@@ -98,8 +100,9 @@ function entryOf(
 
 // g[impl hint.no-mappings]
 /**
- * Returns the proven addresses without the NAT mappings. Two members that dialled each other's mapping would
- * get a link, and mistake each other for hubs.
+ * Returns a member's proven addresses, except those that may be NAT mappings. If those were shared, two
+ * members behind NAT could link through each other's mapping, and each would mistake the other for a hub that
+ * any node can dial.
  */
 function provenAddresses(row: BookRow | undefined): readonly string[] {
   return (
@@ -109,8 +112,9 @@ function provenAddresses(row: BookRow | undefined): readonly string[] {
 }
 
 /**
- * The addresses that the peer advertises for itself. An address of another IP version is useless to this
- * node, and may be the only one that other nodes can dial.
+ * Returns the unproven addresses that the peer advertises for itself. They are worth passing on: this node
+ * cannot prove an address of an IP version that it lacks, but that address may be the only one that other
+ * nodes can dial.
  */
 function ownWordOf(fingerprint: string, row: BookRow | undefined): readonly string[] {
   return (
@@ -125,8 +129,8 @@ function tellable(addresses: readonly string[], listensOnLoopback: boolean): rea
     const address = parseAddress(text);
     return address !== null && isAdvertisable(address, listensOnLoopback);
   });
-  // Keep a place for the other IP version. The addresses of container bridges must not crowd out the only
-  // address that a site with that version can dial.
+  // If there are both IPv4 and IPv6 addresses, include at least one of each. Otherwise the many addresses of
+  // container bridges could crowd out the only address that a site with just the other IP version can dial.
   const other = all.findIndex((text) => text.startsWith('[') !== all[0]?.startsWith('['));
   const last = Math.max(other, addressesPerPeerMax - 1);
   return all.filter((_, index) => index < addressesPerPeerMax - 1 || index === last);

@@ -1,4 +1,4 @@
-/** The bounds of dialling and of the address book, with the relations between them. */
+/** The limits of dialling and of the address book. Assertions at the end check the relations between them. */
 import { assert } from '../assert.ts';
 import { addressesPerPeerMax, peersEntriesMax } from '../limits.ts';
 
@@ -8,7 +8,9 @@ export const dialsMax = 4;
 export const meshMembersMax = 8;
 /** In a grove that is too large for a full mesh, a node dials until it has this many links. */
 export const linksMin = 6;
-/** Largest number of links in a larger grove. */
+/**
+ * In a grove that is too large for a full mesh, a node closes surplus links when it has more than this many.
+ */
 export const linksMax = 8;
 /**
  * The leader keeps more links than a member, because every payload starts there. Each of its links saves many
@@ -16,22 +18,31 @@ export const linksMax = 8;
  */
 export const leaderLinksMin = 24;
 export const leaderLinksMax = 26;
-/** A dialling round closes this fraction of the surplus links, one eighth, and at least one link. */
+/** Each round of dialling closes one in this many of the surplus links, and at least one link. */
 export const surplusShare = 8;
 
 export const configuredPerPeerMax = 4;
 export const verifiedPerPeerMax = 8;
-/** Addresses known only as the source of inbound links. A NAT may give each link another port. */
+/**
+ * The most addresses that are kept for a peer only because inbound links came from them. They need a limit,
+ * because a NAT may give each link another port.
+ */
 export const sourcesPerPeerMax = 2;
 export const hintsPerPeerMax = addressesPerPeerMax;
-/** Hints for one peer that may come from one other member, so that no single liar fills the list. */
+/**
+ * The most addresses for one peer that are kept from any single other member, so that one lying member cannot
+ * fill the whole list of hints.
+ */
 export const hintsPerPeerFromOneMax = 2;
 /** How many hinted addresses a node examines from one sender between two rounds. This is one full message. */
 export const hintsPerSenderMax = peersEntriesMax * addressesPerPeerMax;
 /** The most addresses that one dial tries. */
 export const targetsMax = configuredPerPeerMax + verifiedPerPeerMax + hintsPerPeerMax;
 
-/** Each round allows this many more dials to unproven addresses. */
+/**
+ * Dials to unproven addresses are rate-limited by an allowance. Each round of dialling adds this many dials
+ * to it.
+ */
 export const unverifiedDialsPerRound = dialsMax * hintsPerPeerMax;
 /** The unused allowance for dials to unproven addresses adds up to at most this many. */
 export const unverifiedDialsMax = 2 * unverifiedDialsPerRound;
@@ -39,32 +50,39 @@ export const unverifiedDialsMax = 2 * unverifiedDialsPerRound;
 /** Longest error text in the address book. */
 export const lastErrorCharactersMax = 256;
 /**
- * A node of a larger grove trades a link every so many rounds, about hourly. Each trade costs both nodes a
- * handshake.
+ * In a grove that is too large for a full mesh, a node trades a link after this many rounds of dialling,
+ * about hourly. It dials a random member, and then closes one of its other links. Each trade costs both nodes
+ * a handshake.
  */
 export const roundsBetweenTrades = 120;
 /**
- * The rounds between two trades of a link while the node may be cut off from the leader: about five minutes.
+ * While a node may be cut off from the leader, it replaces one of its links after this many rounds of
+ * dialling, which is about five minutes.
  */
 export const roundsBetweenSearches = 10;
 /** After this many rounds without a report of the leader, about 15 minutes, the node counts as cut off. */
 export const roundsUntilCutOff = 30;
 
 /**
- * A node may dial one more address in vain every so many rounds. An address that does not answer costs up to
- * 15 KB, so this comes to 0.18 MB a day, which leaves room for an allowance that was saved up or overdrawn.
+ * Failed dials are rate-limited by an allowance, which grows by one address after this many rounds of
+ * dialling. Dialling an address that does not answer costs up to 15 KB, so this comes to 0.18 MB a day. That
+ * is low enough to leave room for the days on which a node spends a saved allowance, or overdraws it.
  */
 export const roundsPerFailedDial = 240;
 export const failedDialsSavedMax = 5;
-/** A new address is still dialled until the allowance for failed dials is overdrawn by this much. */
+/**
+ * When the allowance for failed dials is used up, a node still dials newly learned addresses, until the
+ * allowance is overdrawn by this many dials.
+ */
 export const failedDialsAdvanceMax = 3;
 /**
- * The allowance for failed dials is never overdrawn by more than this. Larger debts come from dials that
- * needed no allowance, and are forgiven.
+ * The allowance for failed dials is never overdrawn by more than this. Some dials are made regardless of the
+ * allowance, such as those of a node without a link, and their failures beyond this limit are not counted.
  */
 export const failedDialsDebtMax = 16;
 /**
- * A node without a link retries this many of the members that answered last, and keeps a dial free for each.
+ * A node without any link keeps redialling this many of the members that answered most recently. It reserves
+ * one of its parallel dials for each of them.
  */
 export const lastReachedMax = 2;
 /**
@@ -73,7 +91,10 @@ export const lastReachedMax = 2;
  */
 export const spreadMsPerMember = 5;
 
-/** The list of addresses for greetings is drawn anew after this many rounds: about five minutes. */
+/**
+ * After this many rounds of dialling, which is about five minutes, a node chooses its list of members'
+ * addresses again and sends the whole list to its peers.
+ */
 export const roundsBetweenAdvertisements = 10;
 
 assert(linksMin <= linksMax && linksMax <= meshMembersMax, 'a grove just above a mesh can fill its links');

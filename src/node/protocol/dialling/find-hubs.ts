@@ -1,7 +1,10 @@
 /**
- * How a hub finds the other hubs. A public machine that joined by dialling has never been dialled, so nobody
- * knows that it can be, and members behind NAT spend their small allowance for failed dials on each other. A
- * hub therefore probes such a peer, and marks its address as reachable in the hints that it sends.
+ * How a hub finds the other hubs.
+ *
+ * A machine with a public address that joined by dialling out has never been dialled, so no member knows that
+ * it can be. Members behind NAT are unlikely to find out, because they may make only a few failed dials, and
+ * waste those on each other. A hub therefore probes such a peer with a new connection. If that works, the hub
+ * tells its peers that the address can be dialled.
  */
 import { isPrivateAddress } from '../joining/behind-nat.ts';
 import { parseAddress } from './address.ts';
@@ -14,7 +17,10 @@ interface HubView<Row = BookRow> {
   readonly linked: Readonly<Record<string, unknown>>;
 }
 
-/** The member's links come from an address that it does not know as its own. */
+/**
+ * Whether the member seems to be behind NAT, because its links come from an address that it does not list as
+ * its own.
+ */
 export function isBehindNat(row: Pick<SavedRow, 'addresses'> | undefined): boolean {
   return hasReach(row, 'source') && !mayAnswer(row);
 }
@@ -32,8 +38,9 @@ export function isHub({ book, linked }: HubView<Pick<SavedRow, 'addresses'>>): b
 
 // g[impl dial.find-hubs]
 /**
- * Chooses which of these linked peers a hub probes next, and at which address. Peers that name their own
- * address come first, and among them the one that linked last.
+ * Chooses which of these linked peers a hub probes next, to test whether it can be dialled, and at which
+ * address. Peers that advertise a usable address come first, and among them the one that linked most
+ * recently.
  */
 export function nextProbe(view: HubView, among: readonly string[]): PeerTarget | null {
   const unprobed = among.flatMap((fingerprint) => {
@@ -54,8 +61,9 @@ export function nextProbe(view: HubView, among: readonly string[]): PeerTarget |
 }
 
 /**
- * Returns an address that the member names itself. That is the address that its link comes from, or else a
- * public one, such as that of a forwarded port.
+ * Returns the address to probe among those that the member advertises as its own. That is the address that
+ * its link comes from, if the member advertises it. Otherwise it is a public address, such as that of a
+ * forwarded port.
  */
 function ownAddressOf({ addresses }: BookRow, fingerprint: string): string | undefined {
   const direct = addresses.find(({ proven, reach }) => proven && reach !== 'source');
@@ -69,8 +77,9 @@ function ownAddressOf({ addresses }: BookRow, fingerprint: string): string | und
 }
 
 /**
- * Returns the source address of the member's link if it has the port on which the member listens. That port
- * may be forwarded, as is usual in a cloud.
+ * Returns the address that the member's link comes from, if its port is the one on which the member listens.
+ * Such an address is worth probing, because the NAT may forward that port to the member, as is usual in a
+ * cloud.
  */
 function forwardedSourceOf({ addresses }: BookRow): string | undefined {
   const portOf = (address: string) => parseAddress(address)?.port;

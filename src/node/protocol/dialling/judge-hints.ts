@@ -1,6 +1,6 @@
 /**
- * Judges addresses received from peers: which ones are worth storing. Hints are unverified and do not affect
- * membership.
+ * Decides which of the addresses that peers send (hints) are worth storing. Hints are unverified, and never
+ * affect who is a member.
  */
 
 import { addressesPerPeerMax, peersEntriesMax } from '../limits.ts';
@@ -19,7 +19,7 @@ export interface HintContext {
   /** This node's addresses, in canonical form. */
   readonly ownAddresses: readonly string[];
   readonly listensOnLoopback: boolean;
-  /** The address book. Addresses that it contains already are not new, and most hints are of this kind. */
+  /** The address book. Most hints repeat an address that it already has, and those are skipped. */
   readonly book: Book;
   /** Number of addresses that may still be accepted from this sender before the next round. */
   readonly addressesLeft: number;
@@ -41,7 +41,8 @@ export function judgeHints(entries: readonly PeerEntry[], hintContext: HintConte
   let looked = 0;
   let refused = Math.max(0, entries.length - peersEntriesMax);
   for (const entry of entries.slice(0, peersEntriesMax)) {
-    // Only members have rows, so the list of members is searched only for a fingerprint without a row.
+    // Only members have a row in the address book, so a fingerprint with a row needs no search in the list of
+    // members.
     const row = Object.hasOwn(book, entry.fingerprint) ? book[entry.fingerprint] : undefined;
     if (row === undefined && (entry.fingerprint === own || !isListed(members, entry.fingerprint))) {
       refused += 1;
@@ -73,7 +74,10 @@ export function judgeHints(entries: readonly PeerEntry[], hintContext: HintConte
 }
 
 // g[impl hint.addresses]
-/** Whether one node may tell another this address: loopback only makes sense within one machine. */
+/**
+ * Whether a node may send this address to its peers. A loopback address is allowed only if the node itself
+ * listens on loopback, because it is useful only within one machine.
+ */
 export function isAdvertisable(address: Address, listensOnLoopback: boolean): boolean {
   return address.kind === 'unicast' || (address.kind === 'loopback' && listensOnLoopback);
 }

@@ -1,7 +1,7 @@
 /**
  * Peer addresses as operators write them: an IP address or a host name, and a port. Names are resolved at
  * each dial. Peers pass on each other's IP addresses (`address.ts`), but a host name is sent only by the node
- * that it names.
+ * to which the name belongs.
  */
 
 import { namedAddressCharactersMax } from '../limits.ts';

@@ -46,9 +46,10 @@ export function spareLinks(view: LinksView): readonly string[] {
 
 // g[impl dial.dependants]
 /**
- * Returns the peers that count towards the node's own links. A peer that dialled this node and depends on it
- * counts only until the next round. It counts for that long because every node that starts has too few links
- * for a moment.
+ * Returns the peers whose links count when the node decides whether it has enough links. A peer that dialled
+ * this node and depends on the link is left out, but only from the next round of dialling on. The delay is
+ * needed because every node that has just started has too few links, and so seems to depend on them for a
+ * moment.
  */
 export function countedLinks(view: LinksView): readonly string[] {
   return Object.keys(view.linked).filter((fingerprint) => {
@@ -58,8 +59,9 @@ export function countedLinks(view: LinksView): readonly string[] {
 }
 
 /**
- * Whether the node has too few links without those of the peers that depend on it. A hub that has just
- * started has many such links, which `countedLinks` still counts.
+ * Whether the node has too few links, not counting inbound links from peers that depend on it. This differs
+ * from `missesLinks` on a hub that has just started, where many such links are so new that `countedLinks`
+ * still includes them.
  */
 export function missesOwnLinks(view: LinksView): boolean {
   const own = Object.keys(view.linked).filter((fingerprint) => {
@@ -70,21 +72,24 @@ export function missesOwnLinks(view: LinksView): boolean {
 }
 
 /**
- * Whether the peer depends on its link to this node, which must then stay open. A metered node keeps a link
- * for a peer's sake only if the peer dialled it and has no other link.
+ * Whether the peer depends on its link to this node, so that the link must stay open. If this node is on a
+ * metered line, that is so only when the peer dialled it and has no other link.
  */
 function dependsOnUs({ metered }: LinksView, row: BookRow | undefined): boolean {
   if (row === undefined || (metered && row.direction !== 'inbound')) return false;
   if (row.links !== null) return row.links < (metered ? 2 : linksMin);
-  // The link may be outbound although the peer is behind NAT, because a restarted hub can dial through the
+  // The peer has not said how many links it has, so assume that it depends on this link if it seems to be
+  // behind NAT. Even an outbound link can lead to such a peer, because a restarted hub can dial through the
   // NAT mapping of the peer's earlier link.
   return (row.direction === 'inbound' || hasReach(row, 'source')) && !hasReach(row, 'dialled');
 }
 
 // g[impl hint.links]
 /**
- * Returns the number of links that a node advertises, rounded to mean one, too few or enough. A node that
- * nobody dials and whose own dials fail cannot easily replace a link, so it never says that it has enough.
+ * Returns the number of links that a node tells its peers it has. The number is rounded to one of three
+ * values, which mean one link, too few links, and enough links. A node that is never dialled, and some of
+ * whose own dials fail, cannot easily replace a link. It never says that it has enough, so that its peers
+ * keep its links open.
  */
 export function linksToAdvertise(view: LinksView & { readonly wasDialled: boolean }): number {
   const count = Object.keys(view.linked).length;
@@ -93,7 +98,7 @@ export function linksToAdvertise(view: LinksView & { readonly wasDialled: boolea
   return isFew ? 2 : linksMin;
 }
 
-/** Whether a dial failed to a member that this node never reached. */
+/** Whether there is a member that this node has tried to dial, but has never reached. */
 export function knowsSilentMembers({ book = {} }: Pick<LinksView, 'book'>): boolean {
   return Object.values(book).some((row) => row.failures > 0 && !hasReach(row, 'dialled'));
 }

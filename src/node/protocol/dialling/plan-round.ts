@@ -25,7 +25,10 @@ import {
 export { isMesh, missesLinks };
 
 export interface DialView extends ReachView {
-  /** The number of rounds until the node next trades a link. With 0 it trades in this round. */
+  /**
+   * The number of rounds until the node next trades a link, which means replacing it with a link to a random
+   * member. With 0 it trades in this round.
+   */
   readonly roundsToTrade: number;
   /** Dials to unproven addresses that are still allowed. */
   readonly unverifiedLeft: number;
@@ -41,13 +44,13 @@ interface PlannedDial {
   readonly fingerprint: string;
   /** The addresses to dial, in the order in which their attempts start. */
   readonly targets: readonly PeerTarget[];
-  /** The dial is a trade, so its link will replace another link. */
+  /** The dial is a trade: the node has enough links, and will close another link if this dial succeeds. */
   readonly trading: boolean;
 }
 
 export interface DialPlan {
   readonly dials: readonly PlannedDial[];
-  /** Peers whose links are given up. */
+  /** The peers whose links are to be closed. */
   readonly retire: readonly string[];
   /** More peers should be dialled than the limit of parallel dials allows. */
   readonly more: boolean;
@@ -55,7 +58,10 @@ export interface DialPlan {
   readonly random: RandomState;
 }
 
-/** Plans a round: dials for missing links first, then a trade, or the closing of surplus links. */
+/**
+ * Plans one round of dialling. If the node has too few links, it dials more members. If it has too many, it
+ * closes some. Otherwise it may trade one link for a new one.
+ */
 export function planRound(view: DialView): DialPlan {
   if (missesLinks(view)) return planDials(view, null);
   if (countedLinks(view).length > linkBounds(view).most) {
@@ -67,8 +73,8 @@ export function planRound(view: DialView): DialPlan {
 
 // g[impl dial.mesh] g[impl dial.parallel] g[impl dial.enough]
 /**
- * Plans dials for missing links, and no trades. `only` limits the dials to these peers, and null allows any
- * member.
+ * Plans dials for the links that the node is missing, without replacing any existing link. `only` limits the
+ * dials to these peers, and null allows any member.
  */
 export function planDials(view: DialView, only: readonly string[] | null): DialPlan {
   const candidates = waiting(view, only, false);
@@ -86,8 +92,9 @@ export function planDials(view: DialView, only: readonly string[] | null): DialP
 
 // g[impl dial.worked]
 /**
- * Drops dials that are unlikely to be answered, to keep room for dials to a hub. An unanswered dial takes its
- * full time-out, and must not keep a node without a link from dialling its hub.
+ * On a node without any link, drops dials that are unlikely to be answered, so that some of the parallel
+ * dials stay free for its hubs. An unanswered dial runs until its time-out, and must not delay the dial to a
+ * hub.
  */
 function leaveRoom(
   view: DialView,
@@ -104,7 +111,7 @@ function leaveRoom(
   return chosen.filter((fingerprint) => !surplus.has(fingerprint));
 }
 
-/** Dials for these members at once, regardless of other dials. */
+/** Plans immediate dials to these members, however many other dials are running. */
 export function planImmediateDials(view: DialView, fingerprints: readonly string[]): DialPlan {
   const plan = planFor(fingerprints, view, { count: dialsMax, trading: false });
   return { ...plan, more: fingerprints.length > plan.dials.length };
@@ -112,8 +119,8 @@ export function planImmediateDials(view: DialView, fingerprints: readonly string
 
 // g[impl transfer.other-link]
 /**
- * Plans an extra trade of a link, with a member that has answered before. Members with fewer failures come
- * first, and then those that have not been seen for longest.
+ * Plans one extra dial to a member that has answered before, whose link will replace an existing one. Members
+ * with fewer failed dials come first, and among them those that have not been seen for longest.
  */
 export function planOtherLink(view: DialView): DialPlan {
   const candidates = Object.entries(dialsInFlight(view).length < dialsMax ? view.book : {})
@@ -135,8 +142,8 @@ export function planOtherLink(view: DialView): DialPlan {
  * running.
  */
 function planTrade(view: DialView): DialPlan {
-  // A metered node replaces its link only when that link does not lead to the leader, or when it is a second
-  // link for another metered node.
+  // A node on a metered line replaces its link in only two cases: the node is cut off from the leader, or the
+  // peer is metered too, and so should not have to pay for an extra link.
   const isToMetered = countedLinks(view).some((fingerprint) => view.book[fingerprint]?.metered);
   const isDue = view.roundsToTrade === 0 && (view.metered !== true || isCutOff(view) || isToMetered);
   const candidates = isDue && dialsInFlight(view).length === 0 ? waiting(view, null, true) : [];
@@ -145,8 +152,9 @@ function planTrade(view: DialView): DialPlan {
 }
 
 /**
- * Chooses the link that closes after a trade, which is any spare link but the new one. Returns null if fewer
- * links than the minimum would remain.
+ * After a new link was dialled to replace an old one, chooses the link to close. It is a random one among
+ * those that no peer depends on, and never the new one. Returns null if fewer links than the minimum would
+ * remain.
  */
 export function tradedAway(
   view: LinksView & Pick<DialView, 'random'>,
@@ -163,7 +171,7 @@ export function tradedAway(
 function planRetirement(view: DialView): DialPlan {
   const surplus = countedLinks(view).length - linkBounds(view).most;
   const [shuffled, random] = shuffle(spareLinks(view), view.random);
-  // A metered node keeps a link that it chose itself.
+  // A node on a metered line keeps only one of these links, and prefers one that it dialled itself.
   const isOwn = (fingerprint: string) => Number(view.book[fingerprint]?.direction === 'outbound');
   const retire = view.metered
     ? shuffled.toSorted((left, right) => isOwn(left) - isOwn(right)).slice(0, -1)
@@ -208,7 +216,7 @@ function choose(candidates: readonly string[], view: DialView, count: number): D
   return [isAlone(view) || knowsSilentMembers(view) ? byReach(book, chosen) : chosen, next];
 }
 
-/** Dials for the first `count` of `chosen` that have an address to dial. */
+/** Plans dials to the first `count` members in `chosen` that have a usable address. */
 function planFor(
   chosen: readonly string[],
   { book, unverifiedLeft, random }: DialView,
@@ -228,8 +236,9 @@ function planFor(
 
 // g[impl dial.unverified]
 /**
- * Returns the addresses to dial, in the row's order. Hints are included only as far as the allowance for
- * unproven addresses reaches, but the host name of a hub needs no allowance.
+ * Returns a member's addresses to dial, in the order of its row. Each unproven address from a peer (a hint)
+ * uses up one dial of the allowance `unverifiedLeft`, and is left out once that is spent. The host name of a
+ * member that this node has reached before, such as a hub, is always included.
  */
 function targetsOf(fingerprint: string, row: BookRow | undefined, unverifiedLeft: number) {
   const known = row?.addresses ?? [];

@@ -1,12 +1,17 @@
 /**
- * A site behind NAT can only dial out, so nobody can tell it an address that it has forgotten. A way in is an
- * address that once led into the grove, or that an operator gave, and at which no listed member is known to
- * answer now: its member was revoked, or another key answered there. A node that has lost its grove asks at
- * these addresses for an introduction: the version in force of whichever node answers. If the leader signed
- * that version and it lists both nodes, the other node is a member like any other.
+ * Lets a node that has lost contact with its grove find it again through old addresses.
  *
- * This file decides which addresses are ways in, when a node is lost, and how often each address is asked.
- * Time is counted in sweeps over the list, which follow each other within 30 s.
+ * A site behind NAT can only dial out, so no other node can tell it an address that it has forgotten. It
+ * therefore keeps "ways in". A way in is an address that once led into the grove, or that an operator gave,
+ * but at which no listed member is known to answer now. Its member may have been revoked, or a node with
+ * another key may have answered there.
+ *
+ * A node that has lost its grove asks these addresses for an introduction, in which the answering node sends
+ * its version in force. If the leader signed that version and it lists both nodes, the other node is accepted
+ * as an ordinary member.
+ *
+ * This file decides which addresses are ways in, when a node counts as lost, and how often each address is
+ * asked. Time is counted in sweeps, which are passes over the list that follow each other within 30 s.
  */
 
 import { isObject } from '../encoding/strict-json.ts';
@@ -22,11 +27,11 @@ export interface WayIn {
   readonly isBeingAsked: boolean;
   /** How many times the address was asked for an introduction. */
   readonly asked: number;
-  /** A node answered when the address was last asked. */
+  /** A node answered the last time that this address was asked for an introduction. */
   readonly hasAnswered: boolean;
   /**
-   * Sweeps since this address was asked. A long answer makes the count negative, which delays the next
-   * question.
+   * The number of sweeps (passes over the list) since this address was last asked for an introduction. A long
+   * answer makes the number negative, which delays the next request.
    */
   readonly sweeps: number;
 }
@@ -39,26 +44,29 @@ interface WaysView extends ReachView {
 
 const waysInMax = 16;
 /**
- * The most addresses that are asked at once. Also the number of newest addresses that are asked more often
- * than the rest.
+ * The most addresses that are asked for an introduction at once. It is also how many of the newest addresses
+ * are asked more often than the rest.
  */
 export const introductionsMax = 4;
 /**
- * Each time this many bytes come from an address, the next question to it waits one more sweep. That bounds
- * the traffic that a stranger can cause.
+ * For every this many bytes that an address sends in an introduction, the next request to it is delayed by
+ * one more sweep. That bounds the traffic that a stranger at the address can cause.
  */
 export const introductionBytesPerSweep = 16_384;
-/** A new way in is asked in every sweep until it was asked this often, which takes about two minutes. */
+/**
+ * A newly added address is asked for an introduction in every sweep until it has been asked this many times,
+ * which takes about two minutes.
+ */
 const eagerTimes = 10;
 /**
- * The number of sweeps between two questions to one address, at each pace: about a minute, five minutes, and
- * two hours.
+ * The number of sweeps between two requests for an introduction to one address. The three paces come to about
+ * a minute, five minutes, and two hours.
  */
 const paces = { brisk: 3, slow: 12, rare: 320 };
 
 /**
- * The addresses of a row that are worth asking, names first, because a name follows its hub to another
- * machine.
+ * Returns the addresses of a row that are worth asking for an introduction. Host names come first, because a
+ * name still works after its hub has moved to another machine.
  */
 export function waysInOf(row: Pick<BookRow, 'addresses'> | undefined): readonly string[] {
   return (row?.addresses ?? [])
@@ -67,7 +75,10 @@ export function waysInOf(row: Pick<BookRow, 'addresses'> | undefined): readonly 
     .map(({ address }) => address);
 }
 
-/** The rows of unlisted nodes that have a way in, in the order in which they are asked. */
+/**
+ * Takes the address book's rows of nodes that are not listed as members, and returns those with an address
+ * that is worth asking for an introduction. They are in the order in which they are asked.
+ */
 export function unlistedRows(rows: Book): Book {
   const useful = Object.keys(rows).filter((fingerprint) => waysInOf(rows[fingerprint]).length > 0);
   return Object.fromEntries(
@@ -77,7 +88,10 @@ export function unlistedRows(rows: Book): Book {
   );
 }
 
-/** Puts addresses at the front of the list, as if they had never been asked. */
+/**
+ * Puts addresses at the front of the list of ways in, and resets their counters, so that they are soon asked
+ * for an introduction.
+ */
 export function withWaysIn(
   known: readonly WayIn[],
   added: readonly Pick<WayIn, 'address' | 'fingerprint'>[],
@@ -103,8 +117,9 @@ export function waysInOfRows(rows: Book): readonly Pick<WayIn, 'address' | 'fing
 }
 
 /**
- * Returns the ways in that no ordinary dial tries. A member that was invited again has lost its row in the
- * address book, so its address counts as a way in until it is linked.
+ * Returns the addresses that need a request for an introduction, because no ordinary dial tries them. That
+ * includes the address of a member that was revoked and invited again. Such a member has lost its row in the
+ * address book, so its address stays here until it has a link.
  */
 export function openWaysIn({ waysIn, book, linked, fingerprint: own }: WaysView): readonly WayIn[] {
   return waysIn.filter(({ address, fingerprint }) => {
@@ -115,7 +130,10 @@ export function openWaysIn({ waysIn, book, linked, fingerprint: own }: WaysView)
 }
 
 // g[impl dial.ways-in]
-/** Whether the node has lost its grove, and has to ask at its ways in for an introduction. */
+/**
+ * Whether the node has lost contact with its grove, and has to ask old addresses (its ways in) for an
+ * introduction.
+ */
 export function isLost(view: WaysView): boolean {
   if (openWaysIn(view).length === 0 || isLinkedWithAll(view)) return false;
   return missesLeader(view);
@@ -127,7 +145,10 @@ export function isLinkedWithAll(view: Pick<WaysView, 'fingerprint' | 'members' |
 }
 
 // g[impl dial.ways-in-pace]
-/** The ways in whose turn has come, those that have waited longest first. */
+/**
+ * Returns the addresses that are due to be asked for an introduction, with those that have waited longest
+ * first.
+ */
 export function dueWaysIn(view: WaysView): readonly WayIn[] {
   return openWaysIn(view)
     .filter((way, rank) => way.sweeps >= paceOf(view, way, rank < introductionsMax))
@@ -135,7 +156,8 @@ export function dueWaysIn(view: WaysView): readonly WayIn[] {
 }
 
 function paceOf(view: WaysView, { asked }: WayIn, isAmongNewest: boolean): number {
-  // A revoked node asks seldom, because it may wait for years to be invited again.
+  // A revoked node asks for introductions only seldom, because it may have to wait for years until it is
+  // invited again.
   if (!isListed(view.members, view.fingerprint)) return isAmongNewest ? paces.slow : paces.rare;
   if (asked < (isAmongNewest ? eagerTimes : 1)) return 1;
   return isAmongNewest ? paces.brisk : paces.slow;

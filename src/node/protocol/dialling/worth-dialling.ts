@@ -9,15 +9,18 @@ import type { LinksView } from './needed-links.ts';
 export interface ReachView extends LinksView {
   readonly book: Book;
   /**
-   * How many more addresses may be dialled in vain. The number is negative when the allowance is overdrawn,
-   * and absent when there is no limit.
+   * The allowance for failed dials: how many more addresses may be dialled without an answer. It is negative
+   * when it is overdrawn, and absent when there is no limit.
    */
   readonly failedDialsLeft?: number;
   /** Rounds since the last new report of the leader. */
   readonly roundsUnheard?: number;
   /** A link broke, or the node started, and no report of the leader has come since. */
   readonly isInDoubt?: boolean;
-  /** Not null while a takeover waits for the members that can be reached. */
+  /**
+   * Not null while this node is taking over as leader, and first waits to hear from the members that it can
+   * reach. Every member is then worth dialling.
+   */
   readonly replacing?: string | null;
 }
 
@@ -40,15 +43,18 @@ export function isSearching(view: ReachView): boolean {
 }
 
 /**
- * Whether the node dials at its quickest pace. Two machines of one site keep their link when both lose the
- * hub, so a link is not enough.
+ * Whether the node has no known route to the leader, and so dials at its quickest pace. Having a link does
+ * not prove a route, because two machines at one site keep their link to each other when both lose the hub.
  */
 export function missesLeader(view: ReachView): boolean {
   return isAlone(view) || isSearching(view);
 }
 
 // g[impl dial.allowance] g[impl dial.metered]
-/** Judges whether a member may be dialled now. `isTrade`: the node does not need the link. */
+/**
+ * Makes a function that says whether a member is worth dialling now. `isTrade` means that the node has enough
+ * links, and would only replace one.
+ */
 export function worthDialling(view: ReachView, isTrade: boolean): (row: BookRow) => boolean {
   const { failedDialsLeft = 1, replacing = null, metered = false, leads } = view;
   const alone = isAlone(view);
@@ -58,8 +64,9 @@ export function worthDialling(view: ReachView, isTrade: boolean): (row: BookRow)
     if (failedDialsLeft > 0 || (alone && !metered)) return true;
     if ((alone || (!metered && isSearching(view))) && mayAnswer(row)) return true;
     if (isTrade) return false;
-    // The leader cannot tell that the grove is partitioned, because it always hears itself. It keeps
-    // dialling, since the members on the other side may be unable to dial it.
+    // A leader cannot notice that the grove is partitioned, because members notice that by missing the
+    // leader's reports. So it keeps dialling the members that it has reached before, since they may be unable
+    // to dial it.
     if (leads && !metered && hasReach(row, 'dialled')) return true;
     if (hasAnswered(row) && (row.failures === 0 || row.isFresh)) return true;
     return row.isFresh && failedDialsLeft > -failedDialsAdvanceMax;
@@ -85,8 +92,8 @@ export function byReach(book: Book, fingerprints: readonly string[]): readonly s
 }
 
 /**
- * Returns the unlinked members that a node keeps retrying while it misses its leader. These are its hubs, if
- * it has any.
+ * Returns the unlinked members that a node keeps redialling while it has no route to the leader. They are the
+ * ones that answered a dial most recently, which are its hubs if it has any.
  */
 export function lastReached(book: Book, linked: LinksView['linked'] = {}): readonly string[] {
   const answered = Object.keys(book).filter(

@@ -21,8 +21,9 @@ export interface Layout {
 const layouts = new WeakMap<Uint8Array, ReadonlyMap<number, Layout>>();
 
 /**
- * Remembers where the entries begin, so that `entriesOf` need not scan megabytes that were just printed.
- * `known` is keyed by the start of each range.
+ * Remembers where the entries of objects and arrays begin in these bytes, so that `entriesOf` need not scan
+ * megabytes that were just printed. `known` is keyed by the offset at which each object or array starts, or
+ * at which its field starts.
  */
 export function rememberLayouts(canonical: Uint8Array, known: ReadonlyMap<number, Layout>): void {
   layouts.set(canonical, known);
@@ -37,9 +38,9 @@ const openBracket = 0x5b;
 const closeBracket = 0x5d;
 
 /**
- * The elements of an array, or the fields of an object with their names. `range` holds a value, or a field
- * with its name. A value of another type has no entries. Only entries that touch `part` are listed, and the
- * bytes behind them are not read.
+ * Returns the byte ranges of an array's elements, or of an object's fields with their names. `range` covers
+ * the array or object, and may include its field name. A value of any other type has no entries. Only entries
+ * that touch the range `part` are returned, and the bytes after them are not read.
  */
 export function entriesOf(canonical: Uint8Array, range: Range, part = range): readonly Range[] {
   const last = range.end - 1;
@@ -90,7 +91,10 @@ export function keyOf(canonical: Uint8Array, { start, end }: Range): string {
   return textOf(canonical, { start, end: isQuoted ? endOfString(canonical, start) + 1 : end });
 }
 
-/** The offset of the closing quote; the length of `bytes` if the string does not end there. */
+/**
+ * Returns the offset of the quote that closes the JSON string beginning at `start`. Returns the length of
+ * `bytes` if the string does not end within them.
+ */
 export function endOfString(bytes: Uint8Array, start: number): number {
   for (let index = bytes.indexOf(quote, start + 1); index !== -1; index = bytes.indexOf(quote, index + 1)) {
     let escapes = 0;

@@ -5,7 +5,10 @@ import type { Json } from '../types.ts';
 import { utf8Bytes } from './bytes.ts';
 
 // g[impl payload.canonical]
-/** The canonical text of a value that came from the strict reader, or was made from checked parts. */
+/**
+ * Returns the canonical text of a value. The value must come from the strict JSON parser, or be built from
+ * validated parts.
+ */
 export function canonicalText(value: Json): string {
   const text = canonicalize(value);
   assert(text !== undefined, 'only JSON has a canonical form');

@@ -1,4 +1,7 @@
-/** Lowercase hexadecimal. Text from outside is matched against its exact length before it is decoded. */
+/**
+ * Encodes and decodes lowercase hexadecimal. Check text from outside with `isHex`, which requires an exact
+ * length, before decoding it.
+ */
 export { bytesToHex as encodeHex, hexToBytes as decodeHex } from '@noble/hashes/utils.js';
 
 const lowercaseHex = /^[0-9a-f]*$/;

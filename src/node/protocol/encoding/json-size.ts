@@ -9,7 +9,10 @@ import { utf8Length } from './bytes.ts';
 export interface JsonSize {
   /** The length of the canonical form. */
   readonly bytes: number;
-  /** The number of JSON values, as the strict reader counts them. */
+  /**
+   * The number of JSON values, counted in the same way as by the parser in `strict-json.ts`, which limits
+   * that number.
+   */
   readonly values: number;
 }
 
@@ -17,8 +20,8 @@ const sizeOfObject = memoized<object, JsonSize>(printedSize);
 const sizeByEntries = memoized((entries: readonly Json[]) => sizeOfList(entries, sizeOf));
 
 /**
- * Whether successive payloads share the objects in this field. Each payload has its own objects in `params`,
- * so caching those one by one would only cost time.
+ * Whether this field of a payload is a list whose entries are reused as the same objects by the next payload,
+ * and so are worth caching. That is not so for `params`, whose objects are created again for each payload.
  */
 export function sharesEntries(name: string, field: Json): field is readonly Json[] {
   return Array.isArray(field) && name !== 'params';

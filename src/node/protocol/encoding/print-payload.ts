@@ -1,7 +1,7 @@
 /**
- * The canonical bytes of a drafted payload. Successive payloads share most entries of their lists, so the
- * unchanged beginning and end of a list are copied from the payload that was printed last, and each other
- * entry is printed once.
+ * Prints a newly drafted payload as canonical bytes. Successive payloads share most entries of their lists.
+ * So the unchanged beginning and end of each list are copied from the payload that was printed last, and the
+ * bytes of the other entries are cached.
  */
 import { joinCanonical } from '../crypto/signing.ts';
 import { memoized } from '../memoized.ts';
@@ -67,7 +67,10 @@ export function printPayload(json: JsonObject): Uint8Array {
   return bytes;
 }
 
-/** Adds the entries with commas between them, and returns their `starts`. */
+/**
+ * Passes the bytes of a list's entries to `add`, with commas between them, and returns the offset at which
+ * each entry starts. Entries that are unchanged from the list `old` are copied from its bytes.
+ */
 function addEntries(add: (piece: Uint8Array) => void, entries: readonly Json[], old: PrintedList): number[] {
   const shorter = Math.min(entries.length, old.entries.length);
   let [head, tail] = [0, 0];

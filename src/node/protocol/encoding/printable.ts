@@ -12,7 +12,8 @@ const invisibleEverywhere = new RegExp(invisibleCharacters.source, 'gu');
  * `\u{hex}`.
  */
 export function printable(text: string, charactersMax: number): string {
-  // A character has at most two code units, so later ones cannot be shown and are skipped.
+  // A character has at most two UTF-16 code units, so the text beyond this slice can never be shown, and need
+  // not be split into characters.
   const characters = [...text.slice(0, (charactersMax + 1) * 2)];
   const shown = characters.slice(0, charactersMax).join('').replace(invisibleEverywhere, escaped);
   return characters.length > charactersMax ? `${shown}…` : shown;
@@ -23,8 +24,8 @@ function escaped(character: string): string {
 }
 
 /**
- * Use it in place of `instanceof Error`, which is false for the errors of Node and of native modules in a
- * sandbox such as Jest's.
+ * Whether a thrown value is an error. Use this instead of `instanceof Error`, which is false inside a sandbox
+ * such as Jest's for the errors of Node and of native modules.
  */
 export function isError(thrown: unknown): thrown is Error {
   return typeof thrown === 'object' && thrown !== null && 'message' in thrown && 'stack' in thrown;

@@ -7,7 +7,10 @@ export type Written =
   { readonly ok: true; readonly text: string } | { readonly ok: false; readonly problem: string };
 export type Helper = (value: string) => Written;
 
-/** C0, DEL, C1 and the two separators that some readers take for a line end. */
+/**
+ * Matches the control characters (C0, DEL and C1), and the two Unicode separators that some parsers treat as
+ * the end of a line.
+ */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: refusing them is the point
 export const breaksLine = /[\u{0}-\u{1f}\u{7f}-\u{9f}\u{2028}\u{2029}]/u;
 const hiddenInJson = /[\u{7f}-\u{9f}\u{2028}\u{2029}\u{feff}]/gu;
@@ -17,7 +20,10 @@ const hiddenInJson = /[\u{7f}-\u{9f}\u{2028}\u{2029}\u{feff}]/gu;
 const unfitForDotenv = /[\u{0}-\u{8}\u{b}-\u{1f}\u{7f}-\u{9f}\u{2028}\u{2029}\p{Surrogate}]/u;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: XML 1.0 has no way to write these
 const unfitForXml = /[\u{0}-\u{8}\u{b}\u{c}\u{e}-\u{1f}\u{fffe}\u{ffff}\p{Surrogate}]/u;
-/** Markup, and the white space that a parser normalises in an attribute. */
+/**
+ * Matches the characters that must be escaped in XML: those of markup, and the white space that a parser
+ * would normalise in an attribute.
+ */
 const escapedInXml = /[&<>"'\t\n\r\u{7f}-\u{9f}\u{2028}\u{2029}]/gu;
 const xmlEntities: { readonly [character: string]: string } = {
   '&': '&amp;',
@@ -44,7 +50,8 @@ export const helpers: { readonly [name: string]: Helper } = {
       ? refuse('has a NUL, which no shell takes')
       : write(`'${value.replaceAll("'", "'\\''")}'`),
   /**
-   * Quotes the value to follow `NAME=` in a file that systemd (`EnvironmentFile=`) and a shell read alike.
+   * Quotes the value for use after `NAME=` in a file of variables, so that systemd (`EnvironmentFile=`) and a
+   * shell both read the same value.
    */
   env: (value) =>
     breaksLine.test(value)
@@ -59,12 +66,15 @@ export const helpers: { readonly [name: string]: Helper } = {
     if (value.includes('$')) return refuse('has a $, which nginx takes for a variable');
     return write(`"${value.replace(/["\\]/g, '\\$&')}"`);
   },
-  /** One part of a URL: a user, a password, a segment of the path, or a name or value of the query. */
+  /**
+   * Percent-encodes the value as one part of a URL: a user, a password, a segment of the path, or a name or
+   * value of the query.
+   */
   url: (value) =>
     /\p{Surrogate}/u.test(value)
       ? refuse('is not valid Unicode')
       : write(encodeURIComponent(value).replace(/[!'()*]/g, percentEscape)),
-  /** The text of an XML element, or of an attribute between quotes of either kind. */
+  /** Escapes the value as the text of an XML element, or of an attribute between quotes of either kind. */
   xml: (value) =>
     unfitForXml.test(value)
       ? refuse('has a control character, which XML cannot hold')
@@ -85,8 +95,9 @@ export function decodedBytes(value: string): Uint8Array | null {
 }
 
 /**
- * Quotes a value to follow `NAME=` in a `.env` file. Node, python-dotenv, Compose and a shell agree on no
- * escape, so the value is written unchanged, between quotes in which all of them take it literally.
+ * Quotes a value for use after `NAME=` in a `.env` file. There is no escape sequence that Node,
+ * python-dotenv, Compose and a shell all read in the same way. So the value is written unchanged, between the
+ * kind of quotes in which all of them take it literally, or else it is refused.
  */
 function dotenv(value: string): Written {
   const unfit = (what: string) =>
@@ -111,14 +122,15 @@ export function withCrlf(text: string): string {
 }
 
 /**
- * Returns every form in which a template can write a value, without the quotes around it, and the forms in
- * which programs print the value.
+ * Returns every spelling in which a value can turn up, so that a secret can be found and hidden in a
+ * command's output. These are the forms that a template can write, without the quotes around them, and the
+ * forms in which programs print the value.
  */
 export function writtenForms(value: string): readonly string[] {
   const written = Object.values(helpers).flatMap((helper) => {
     const form = helper(value);
-    // A leading quote is always the helper's own, because a helper that adds no quotes escapes those in the
-    // value.
+    // Strip the quotes that the helper has added. A leading quote always comes from the helper, because the
+    // helpers that add no quotes escape those in the value.
     return form.ok ? [/^["']/.test(form.text) ? form.text.slice(1, -1) : form.text] : [];
   });
   return [value, withCrlf(value), ...printedForms(value), ...written];

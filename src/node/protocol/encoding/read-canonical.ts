@@ -10,7 +10,10 @@ import { decodeStrictly, parseStrictText } from './strict-json.ts';
 type Limits = Pick<PayloadLimits, 'jsonValuesMax'>;
 
 // g[impl read.canonical]
-/** The object in these bytes; null when they are not canonical or hold what the strict reader refuses. */
+/**
+ * Parses these bytes as a JSON object. Returns null if they are not in canonical form, or if the strict JSON
+ * parser refuses them.
+ */
 export function readCanonicalObject(bytes: Uint8Array, limits: Limits = payloadLimits): JsonObject | null {
   return readPrinted(decodeStrictly(bytes), limits);
 }

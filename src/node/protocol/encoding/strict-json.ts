@@ -1,7 +1,8 @@
 /**
- * The only reader for JSON from outside: I-JSON (RFC 7493) restricted to whole numbers, in one pass with time
- * and memory in proportion to the text. It refuses ambiguous text, because parsed payloads are canonicalised
- * again and verified.
+ * The only parser for JSON from outside the process. It accepts I-JSON (RFC 7493) with whole numbers only,
+ * and works in one pass, with time and memory in proportion to the text. It refuses text that parsers could
+ * read in different ways, because a payload's signature is verified against the canonical form of the parsed
+ * value.
  */
 import { integerMax, jsonDepthMax, nonceDigitsMax, type PayloadLimits, payloadLimits } from '../limits.ts';
 import type { Json, JsonObject, Result } from '../types.ts';
@@ -24,14 +25,20 @@ interface JsonRefusal {
   readonly at: number | null;
 }
 
-/** The parsed value without its numeric top-level `nonce`, which is kept as digits. */
+/**
+ * A parsed value whose numeric top-level field `nonce` was taken out. That number is kept as a string of
+ * digits, because it may be too large for a JavaScript number.
+ */
 interface JsonWithNonce {
   readonly value: Json;
   readonly nonce: string | null;
 }
 
 interface Limits extends Pick<PayloadLimits, 'jsonValuesMax'> {
-  /** Keys are names of params, so `constructor` and `prototype` are allowed. `__proto__` never is. */
+  /**
+   * Set this if the object keys are names of params. The keys `constructor` and `prototype` are then allowed,
+   * while `__proto__` is always refused.
+   */
   readonly hasNamesAsKeys?: boolean;
 }
 
@@ -76,7 +83,7 @@ export function parseStrictText(text: string, limits: Limits): Result<JsonWithNo
   return new Reader(text, false, limits).read();
 }
 
-/** Null for bytes that are not UTF-8. */
+/** Decodes UTF-8. Returns null if the bytes are not valid UTF-8. */
 export function decodeStrictly(bytes: Uint8Array): string | null {
   try {
     return decoder.decode(bytes);
@@ -212,7 +219,10 @@ class Reader {
     }
   }
 
-  /** True after a comma, false after the closing bracket. */
+  /**
+   * Consumes the separator after an entry. Returns true if it is a comma, and false if it is the closing
+   * bracket.
+   */
   private readSeparator(closing: number): boolean {
     this.skipSpace();
     const unit = this.text.charCodeAt(this.position);
@@ -288,7 +298,7 @@ class Reader {
     }
     this.position = index + 1;
     value = escaped ? value + text.slice(runStart, index) : text.slice(runStart, index);
-    // The decoder lets no lone surrogate through: only an escape can have written one.
+    // The UTF-8 decoder never produces a lone surrogate, so only a string with escapes needs this check.
     if (escaped && !value.isWellFormed()) this.fail('lone_surrogate', 'half a surrogate pair', start);
     return value;
   }

@@ -13,9 +13,9 @@
  * the lazy links repair that tree.
  *
  * What must always hold:
- * - Only verified payloads are sent, and a hello claims only a payload that is stored.
- * - When publishing pauses, every greeted peer that lacks the stored payload is sent it or an announcement of
- *   it.
+ * - Only verified payloads are sent, and a hello announces only a payload that is stored.
+ * - When publishing pauses, every peer that has said hello and lacks the stored payload is sent either that
+ *   payload or an announcement of it.
  * - A missing payload is requested from one announcer at a time, so that a slow line carries one copy.
  * - A removed member is sent no payload but the one that removes it.
  *

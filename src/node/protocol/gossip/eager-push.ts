@@ -40,8 +40,8 @@ export function pushPayload(turn: Turn, event: PayloadVerified): boolean {
 }
 
 /**
- * Makes the offer the newest payload. Returns false if it is not new, which happens when a payload could not
- * be stored and is verified a second time.
+ * Records `offer` as the newest verified payload. Returns false if the payload is not new, which happens when
+ * it could not be stored and is verified a second time.
  */
 function takeOffer(turn: Turn, offer: Offer): boolean {
   const { version } = turn.state.newest;
@@ -64,8 +64,8 @@ export function settleFork(turn: Turn, linkId: string, version: VersionId): void
 
 // g[impl gossip.revocation]
 /**
- * Sends the payload that removes the peer, if the peer holds the payload before it or is receiving that
- * one.
+ * Sends a removed peer the payload that removes it, if the peer has the previous payload or is receiving that
+ * one. A peer that was removed before the link opened (`isFormer`) is also sent it when it is further behind.
  */
 export function sendRemoval(turn: Turn, linkId: string, version: VersionId, isFormer: boolean): void {
   const link = turn.link(linkId);
@@ -79,8 +79,9 @@ export function sendRemoval(turn: Turn, linkId: string, version: VersionId, isFo
 }
 
 /**
- * Whether to send the newest payload over this link now. Long payloads are announced first and sent after a
- * graft, or in answer to a hello that followed the announcement.
+ * Whether to send the newest payload over this link now. A long payload is normally only announced at first,
+ * so that the peer does not get several copies. It is sent once the peer grafts the link, or answers the
+ * announcement with a hello that shows that it still lacks the payload.
  */
 export function shouldSend(turn: Turn, link: TreeLink, trigger: 'verified' | 'greeting' | 'hello'): boolean {
   const { version, lineBytes, patch } = turn.state.newest;
@@ -104,7 +105,8 @@ export function shouldSend(turn: Turn, link: TreeLink, trigger: 'verified' | 'gr
 
 // g[impl removal.sent-nothing-else]
 /**
- * Sends the newest payload, but never to a peer that it does not list, whatever that peer claims to hold.
+ * Sends the newest payload over a link. A peer that the payload does not list as a member is never sent it,
+ * whichever version that peer claims to have.
  */
 export function sendNewest(turn: Turn, linkId: string): void {
   const link = turn.link(linkId);
@@ -124,8 +126,8 @@ function payloadOutput(link: TreeLink, version: VersionId): SendPayload {
 
 // g[impl gossip.patch]
 /**
- * The newest payload that the peer holds or was sent over this link; null if `version` has to be sent
- * whole.
+ * Returns the base for a patch to `version`, which is the newest payload that the peer has or was sent over
+ * this link. Returns null if `version` has to be sent whole.
  */
 function baseFor({ readsPatches, theirs, sent }: TreeLink, version: VersionId): VersionId | null {
   const base = sent !== null && isLater(sent, theirs) ? sent : theirs;
@@ -133,8 +135,9 @@ function baseFor({ readsPatches, theirs, sent }: TreeLink, version: VersionId): 
 }
 
 /**
- * Whether the peer gets its payloads over this link. An eager link carries long payloads only after a graft
- * or a first payload.
+ * Whether the peer relies on this link for its payloads. The link must be eager. While payloads are long, it
+ * must also have been grafted or have carried a payload before, because otherwise long payloads are only
+ * announced over it.
  */
 export function feedsPeer(turn: Turn, { theyWant, grafted, sent }: TreeLink): boolean {
   return theyWant === 'version' && (!hasLongPayloads(turn.state) || grafted || sent !== null);
@@ -142,8 +145,8 @@ export function feedsPeer(turn: Turn, { theyWant, grafted, sent }: TreeLink): bo
 
 // g[impl gossip.patch-first]
 /**
- * Whether this node is the leader or a hub. Those have a new payload before most of their peers, so
- * announcing it first would seldom save a copy.
+ * Whether this node is the leader or a hub. Such a node has a new payload before most of its peers, so
+ * announcing the payload before sending it would seldom save a duplicate.
  */
 function isFirstToHave({ claim, links }: TreeState): boolean {
   return claim?.role === 'leader' || links.length > leaderLinksMax;
@@ -151,22 +154,24 @@ function isFirstToHave({ claim, links }: TreeState): boolean {
 
 // g[impl leader.recovery]
 /**
- * Whether a member has sent the leader one of the leader's own payloads. The leader stores it first, and the
- * next round of announcements sends it on.
+ * Whether this node is the leader, and a member has sent it one of its own payloads that it no longer had.
+ * The leader does not forward such a payload at once. It stores the payload first, and sends it on with the
+ * next round of announcements.
  */
 function isTakenBack({ claim, fingerprint }: TreeState, event: PayloadVerified): boolean {
   if (claim?.role !== 'leader' || event.fingerprint === fingerprint) return false;
   return isSameTermChain(event.offer.version, claim.version);
 }
 
-/** The peer has greeted, and the payload does not remove it. */
+/** Whether the peer has said hello, and is not removed from the grove by this payload. */
 function staysInGrove({ boot, fingerprint }: TreeLink, { membersRemoved }: PayloadVerified): boolean {
   return boot !== null && !membersRemoved.includes(fingerprint);
 }
 
 /**
- * Whether the peer delivered the payload, over this link or another one. The boot number has to match,
- * because a restarted process may have lost the payload. A parked payload records only its sender's key.
+ * Whether this link's peer delivered the payload, over this link or another one. The boot number has to match
+ * too, because a restarted process may have lost the payload. For a payload that was parked before it was
+ * applied, only the sender's fingerprint is known and compared.
  */
 function hasDelivered(link: TreeLink, { fingerprint, boot }: PayloadVerified): boolean {
   return fingerprint === link.fingerprint && (boot === null || boot === link.boot);

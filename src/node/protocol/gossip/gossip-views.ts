@@ -20,8 +20,8 @@ export interface TreeView {
     readonly linkId: string;
     readonly fingerprint: string;
     /**
-     * The link's mode from the peer to this node; `outbound` is the other way. The two can differ, because
-     * each receiver chooses for itself.
+     * Whether the link is eager or lazy for versions that come from the peer. `outbound` says the same for
+     * versions that go to the peer. The two can differ, because each receiver chooses the mode for itself.
      */
     readonly inbound: 'eager' | 'lazy';
     readonly outbound: 'eager' | 'lazy';
@@ -35,10 +35,13 @@ export interface RouteView {
   readonly leader: string | null;
   /** The number of hops between this node and the leader, or null while that is unknown. */
   readonly rank: number | null;
-  /** Reports that wait to be handed on, and reports that the next hop has not confirmed yet. */
+  /**
+   * How many reports wait to be forwarded. `unconfirmed` is how many were forwarded, but not confirmed by the
+   * next hop yet.
+   */
   readonly waiting: number;
   readonly unconfirmed: number;
-  /** Members whose current report reached this node through another member. */
+  /** How many members' current reports reached this node through another member. */
   readonly relayed: number;
   readonly links: readonly {
     readonly linkId: string;
@@ -78,16 +81,16 @@ export function treeViewOf({ newest: { version }, delivery, links }: TreeState):
 }
 
 /**
- * `holdings` has the links of the broadcast tree, which help to route reports around a peer that has
- * vanished.
+ * Describes the route of reports for the inspector. `holdings` says which version each peer has. It is needed
+ * to find the same next hop as the relay, which avoids peers that have stopped announcing versions.
  */
 export function routeViewOf(relay: RelayState, holdings?: Holdings): RouteView {
   const leader = relay.membership?.leaderFingerprint ?? null;
   const hop = nextHopOf(relay, holdings);
   const informed = new Set(informedLinks(relay));
   const handed = relay.routing.handed.filter(({ age }) => age !== 'late');
-  // A member keeps the reports that once passed through it, although their authors may have chosen another
-  // route since.
+  // A member keeps every report that once passed through it, although the author may have chosen another
+  // route since. So a member counts only the reports whose version is at least that of its own report.
   const seqMin = isLeading(relay) ? 0 : (relay.known.get(relay.fingerprint)?.report.seq ?? 0);
   const passing = relay.known.filter((author, { report }) => author !== leader && report.seq >= seqMin);
   return {

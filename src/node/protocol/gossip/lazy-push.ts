@@ -1,7 +1,7 @@
 /**
- * Plumtree's lazy push: announces the stored payload with a `hello`, which stands for Plumtree's IHAVE.
- * Announcements go out in rounds. In a burst of payloads, the rounds become rarer and cover fewer links for
- * as long as the tree needs no repair.
+ * Plumtree's lazy push: announces the stored payload with a `hello`, which is Grove's form of Plumtree's
+ * IHAVE. Announcements go out in rounds. During a burst, when payloads follow each other closely, the rounds
+ * become rarer and cover fewer links, for as long as the tree needs no repair.
  */
 
 import { backOffMs } from '../back-off.ts';
@@ -12,26 +12,32 @@ import { isStaying, sameVersion, type TreeLink, type TreeState, treeTimes } from
 import { hasLongPayloads, noVersion, type Turn } from './tree-turn.ts';
 
 /**
- * How many rounds announce over every link after a repair, and after a known peer links again. A peer that
- * links again is a sign that more links may break.
+ * How many rounds of announcements cover every link after the tree was repaired (`repair`), and after a known
+ * peer has linked again (`relink`). The second number is higher, because a peer that had to link again is a
+ * sign that more links may break.
  */
 export const fullRoundsAfter = { repair: 2, relink: 12 };
 
 /**
- * How many links a round of a burst announces over, once the full rounds are done. With fewer, the members
- * behind a crashed node get the payload later than log2(n) + 2 latencies.
+ * During a burst of payloads, a round of announcements covers at most this many links, unless the tree has
+ * just been repaired. With fewer links, the members behind a crashed node would need more than log2(n) + 2
+ * network latencies to get a payload.
  */
 const steadyLinksMax = 4;
 
-/** After this many rounds without a repair, the delay of each further round doubles. */
+/**
+ * After this many rounds of announcements without a repair of the tree, the delay doubles with each further
+ * round.
+ */
 const quietRoundsMin = 12;
 
 /** Rounds without a repair after which announcements have their longest delay. */
 const quietRoundsMax = quietRoundsMin + Math.ceil(Math.log2(treeTimes.announceMax / treeTimes.announceMin));
 
 /**
- * At the longest delay only one of this many rounds announces. A member whose payloads stop says hello by
- * itself.
+ * Once the rounds of announcements have reached their longest delay, only one in this many rounds sends
+ * anything. That is safe, because a member that stops receiving payloads sends a hello by itself (see
+ * `probe`).
  */
 const calmRoundsApart = 4;
 
@@ -50,7 +56,8 @@ export function noteStored(turn: Turn, claim: Claim, lineBytes: number): void {
   });
   if (isKnown && newest.unlisted !== undefined)
     turn.state.newest = { version: newest.version, lineBytes: newest.lineBytes, patch: newest.patch };
-  // After a fork the other payload with this number is no longer stored, so hellos must stop claiming it.
+  // When a fork is resolved, the stored payload is replaced by another one with the same number. Announce the
+  // new one at once, because earlier hellos named a payload that this node no longer has.
   const isReplaced = before?.version.seq === claim.version.seq && before.version.hash !== claim.version.hash;
   // g[impl gossip.announce-first]
   const isUrgent = lineBytes > announceFirstBytes && roundLinksMax(turn.state, !isRested) === null;
@@ -66,8 +73,9 @@ export function noteStored(turn: Turn, claim: Claim, lineBytes: number): void {
 
 // g[impl gossip.announcement] g[impl gossip.burst]
 /**
- * Announces the stored payload. In a burst over a settled tree the links take turns: a single announcement
- * lets a peer graft, and its other neighbours announce as well.
+ * Runs one round of announcements of the stored payload. During a burst of payloads over a stable tree, each
+ * round covers only some of the links, in turn. That is enough, because a peer needs only one announcement to
+ * graft a link, and its other neighbours announce as well.
  */
 export function announceRound(turn: Turn): void {
   const { quietRounds, fullRounds, isInBurst } = turn.state;
@@ -87,8 +95,9 @@ export function announceRound(turn: Turn): void {
 }
 
 /**
- * After a pause in publishing, announces the stored payload over the skipped links. Later, peers that hold
- * the stored payload learn that this node has it too, for their operators.
+ * Runs twice after publishing has paused. The first time, it announces the stored payload over the links that
+ * the rounds have skipped. The second time, it also announces the payload to the peers that already have it,
+ * so that they can show their operators that this node has it too.
  */
 export function announceAtRest(turn: Turn): void {
   const { isRested } = turn.state;
@@ -102,8 +111,9 @@ export function announceAtRest(turn: Turn): void {
 
 // g[impl gossip.burst]
 /**
- * Repeats the last announcement to one lazy peer, unless one is among the links `justAnnounced`. If the
- * burst goes on and only this node's eager link has stopped, the peer answers with its newer version.
+ * When a burst of payloads seems to have ended, checks that it really has, by repeating the last announcement
+ * to one lazy peer. If the burst goes on and only this node's eager link has stopped delivering, the peer
+ * answers with its newer version. The check is skipped if such a peer is among the links `justAnnounced`.
  */
 function probe(turn: Turn, justAnnounced: readonly TreeLink[]): void {
   const { links, newest, isInBurst } = turn.state;
@@ -112,14 +122,15 @@ function probe(turn: Turn, justAnnounced: readonly TreeLink[]): void {
   if (!isInBurst || justAnnounced.some(hasOtherSource)) return;
   const lazy = links.filter(hasOtherSource);
   const silent = lazy.find(({ theirs }) => theirs.seq < newest.version.seq - silentVersions);
-  // In a calm tree even a peer that announced recently may skip this node for many seconds.
+  // When the tree has needed no repair for a long time, announcements are rare, and even a peer that
+  // announced recently may skip this node for many seconds. So any lazy peer is then worth asking.
   const probed = silent ?? (isCalm(turn.state) ? lazy[0] : undefined);
   if (probed !== undefined) sayHello(turn, probed.linkId);
 }
 
 /**
- * Returns the unannounced links that are due for an announcement. They lead to peers that may lack the stored
- * payload, or to the leader, which shows its operator who has the payload.
+ * Returns the links over which the stored payload has not been announced yet, and should be now. They lead to
+ * peers that may lack the payload, or to the leader, which shows its operator which members have it.
  */
 function dueLinks(turn: Turn): readonly TreeLink[] {
   const { claim } = turn.state;
@@ -129,15 +140,18 @@ function dueLinks(turn: Turn): readonly TreeLink[] {
   return unannouncedLinks(turn).filter(isDue);
 }
 
-/** Links of greeted peers to which the stored payload was neither sent nor announced. */
+/**
+ * Returns the links whose peer has said hello, and over which the stored payload was neither sent nor
+ * announced.
+ */
 function unannouncedLinks(turn: Turn): readonly TreeLink[] {
   return turn.state.links.filter((link) => link.boot !== null && !isInformed(turn, link));
 }
 
 // g[impl gossip.burst]
 /**
- * The peer lacks a stored payload, and the rounds of a burst may not announce it to this peer for a long
- * time.
+ * Whether the peer is more than one version behind this node while the rounds of announcements are skipping
+ * links, as they do in a burst. Such a peer might otherwise wait a long time for an announcement.
  */
 export function wasLeftOut(turn: Turn, { theirs }: TreeLink): boolean {
   const { claim, isInBurst } = turn.state;
@@ -145,7 +159,10 @@ export function wasLeftOut(turn: Turn, { theirs }: TreeLink): boolean {
   return skipsLinks && claim !== null && claim.version.seq > theirs.seq + 1;
 }
 
-/** A link was grafted, pruned or lost: until the tree has settled, announcements follow soon. */
+/**
+ * Records that a link was grafted, pruned or lost. Announcements then become quick and cover every link
+ * again, until the tree is stable.
+ */
 export function noteRepair(turn: Turn): void {
   const { isInBurst, announcing, fullRounds } = turn.state;
   if (announcing && isInBurst && isCalm(turn.state))
@@ -162,7 +179,10 @@ function announceOver(turn: Turn, linkId: string): void {
   announceStored(turn, linkId);
 }
 
-/** Sends a hello with the stored payload and the push mode we want, unless the peer knows both. */
+/**
+ * Sends a hello that names the stored payload and says whether this node wants the link to be eager or lazy.
+ * Sends nothing if the peer already knows both.
+ */
 export function announceStored(turn: Turn, linkId: string): void {
   const link = turn.link(linkId);
   if (link !== undefined && !isInformed(turn, link)) sayHello(turn, linkId);
@@ -186,8 +206,9 @@ export function sayHello(turn: Turn, linkId: string): void {
 
 // g[impl gossip.one-copy]
 /**
- * Whether a hello that wants payloads would fetch a second copy. A peer that is ahead takes any such hello
- * for a request, and another peer has been asked already.
+ * Whether asking for an eager link in a hello would make this peer send a duplicate of a long payload. A peer
+ * that is ahead treats such a hello as a request for its payload, and this node has already requested that
+ * payload from another peer.
  */
 function wouldSendCopy(turn: Turn, link: TreeLink): boolean {
   const asked = turn.state.search?.asked?.linkId;
@@ -196,8 +217,8 @@ function wouldSendCopy(turn: Turn, link: TreeLink): boolean {
 }
 
 /**
- * The tree has needed no repair for a long time. Announcements of long payloads are never delayed, because
- * new links depend on them.
+ * Whether the tree has needed no repair for so long that announcements may be delayed. This is never so while
+ * payloads are long, because a new link gets a long payload only after an announcement.
  */
 function isCalm(state: TreeState): boolean {
   return state.quietRounds > quietRoundsMin && !hasLongPayloads(state);
@@ -216,7 +237,10 @@ function announceDelay(state: TreeState, isInBurst: boolean): number {
   return backOffMs(treeTimes.announceMin, state.quietRounds - quietRoundsMin, treeTimes.announceMax);
 }
 
-/** Selects at most `max` of the links: new ones, then those that went longest without an announcement. */
+/**
+ * Selects at most `max` of the links for a round of announcements. New links come first, and then those that
+ * have gone longest without an announcement.
+ */
 function longestUnannounced(links: readonly TreeLink[], max: number): readonly TreeLink[] {
   const announcedSeq = ({ isNew, announced }: TreeLink) => (isNew ? 0 : (announced?.seq ?? 0));
   return links.toSorted((left, right) => announcedSeq(left) - announcedSeq(right)).slice(0, max);

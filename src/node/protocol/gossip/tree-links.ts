@@ -42,8 +42,9 @@ export function openLink(
 
 // g[impl gossip.fresh]
 /**
- * Chooses the push mode for a new link. Links to new peers start eager, since a new peer may be nearer to the
- * leader. Links to known peers start lazy.
+ * Chooses whether a new link starts eager or lazy. A link to a new peer starts eager, because that peer may
+ * be nearer to the leader. A link to a known peer starts lazy, unless the peer is the leader or delivers this
+ * node's payloads, or no peer delivers them at the moment.
  */
 function firstMode(turn: Turn, fingerprint: string, isKnown: boolean): PushMode {
   const source = turn.source()?.fingerprint;
@@ -59,7 +60,7 @@ export function hearGreeting(turn: Turn, linkId: string, hello: HelloMessage): v
   else if (turn.isBehind(link)) searchForAnnounced(turn, linkId, 'over-this-link');
   else announceStored(turn, linkId);
   // g[impl gossip.graft]
-  // Every link that delivered payloads is closed, so the first new link is grafted.
+  // If no open link delivers payloads to this node, graft this new link, which started lazy.
   if (turn.state.source === null && link.beganLazy && !link.retiring) graft(turn, linkId);
 }
 
@@ -74,8 +75,9 @@ export function hearHello(turn: Turn, linkId: string, hello: HelloMessage): void
     turn.edit(link).sent = null;
     if (isLater(turn.state.newest.version, link.theirs)) sendNewest(turn, linkId);
   } else if (asksAgain(turn, link, hello)) {
-    // The peer's hello may have crossed the payload on its way. So announce again: a hello that answers this
-    // announcement proves that the payload is still missing.
+    // The peer seems to lack a payload that it was sent, but its hello may have been written before the
+    // payload arrived. So only announce the payload again. If the peer's answer still shows the older
+    // version, the payload is sent again.
     sayHello(turn, linkId);
     turn.update(linkId, { sent: null });
   } else if (shouldSend(turn, link, 'hello')) sendNewest(turn, linkId);
@@ -85,8 +87,8 @@ export function hearHello(turn: Turn, linkId: string, hello: HelloMessage): void
 
 // g[impl gossip.once]
 /**
- * The peer wants whole payloads and claims an older one than we announced and sent, so it needs the payload
- * again.
+ * Whether the peer seems to need the newest payload again. This node has announced and sent that payload, but
+ * the peer's hello asks for payloads and still names an older one.
  */
 function asksAgain(turn: Turn, { sent, announced, theirs }: TreeLink, hello: HelloMessage): boolean {
   const { version } = turn.state.newest;
@@ -99,12 +101,14 @@ function noteHello(turn: Turn, linkId: string, hello: HelloMessage): TreeLink | 
   const link = turn.link(linkId);
   if (link === undefined) return null;
   const claimed = versionFrom(hello.line, hello.our_seq, hello.our_payload_hash);
-  // A hello that wants payloads is a graft if the link was lazy, or if the hello claims nothing new. The peer
-  // then asks for what was announced, or has lost the link that brought its payloads.
+  // A hello that asks for payloads counts as a graft in two cases. If the link was lazy, the peer is
+  // requesting a payload that was announced to it. If the hello names the same version as the previous one,
+  // the peer sent it only because it has lost the link that brought its payloads.
   const isGraft = link.theyWant === 'hello' || (link.boot !== null && link.claimedSeq === claimed.seq);
   const noted = turn.edit(link);
   noted.boot = hello.nonce;
-  // A hello claims stored payloads only. The peer may already have sent a newer payload before storing it.
+  // A hello names only the payload that the peer has stored. The peer may already have forwarded a newer one
+  // to this node before storing it, so never lower the version that it is known to have.
   if (!isLater(link.theirs, claimed)) noted.theirs = claimed;
   noted.claimedSeq = claimed.seq;
   noted.theyWant = hello.push ?? 'version';
@@ -142,8 +146,8 @@ export function forgetClosedLink(turn: Turn, linkId: string): void {
     noteRepair(turn);
     const staying = links.filter(isStaying);
     const twin = staying.find(({ fingerprint }) => fingerprint === gone.fingerprint);
-    // Graft a link whose peer receives its payloads from another node, if there is one. The other peers may
-    // depend on this node.
+    // Prefer to graft a link whose peer does not get its payloads from this node. A peer that does would have
+    // nothing new to deliver.
     const other = twin ?? staying.find((link) => !feedsPeer(turn, link)) ?? staying[0];
     turn.change({ source: twin?.linkId ?? null });
     if (other !== undefined) graft(turn, other.linkId);
@@ -157,7 +161,9 @@ export function forgetClosedLink(turn: Turn, linkId: string): void {
 
 // g[impl dial.surplus]
 /**
- * Closes surplus links to this peer, unless payloads travel over them and no other link could replace them.
+ * Closes the links to a peer that the dial loop considers surplus. They stay open if this node gets its
+ * payloads over one of them. They also stay open if the peer gets its payloads from this node, and there is
+ * an unused link that could be closed instead.
  */
 export function closeSpareLinks(turn: Turn, fingerprint: string): void {
   const { links, source, search } = turn.state;

@@ -1,7 +1,7 @@
 /**
- * Plumtree's repair and optimisation of the tree. A node searches for a payload that was announced and has
- * not arrived, by grafting one announcer after another. It prunes a link that brings a second copy, and swaps
- * its eager link for a lazy one that proves quicker.
+ * Plumtree's repair and optimisation of the tree. When a payload was announced but does not arrive, a node
+ * searches for it: it grafts the links of the announcing peers, one after another. A node also prunes a link
+ * that brings a second copy, and swaps its eager link for a lazy one that proves quicker.
  */
 
 import { announcersMax, refusedPayloadsMax } from '../limits.ts';
@@ -29,8 +29,8 @@ export function searchForAnnounced(turn: Turn, linkId: string, ifEager: Coming):
   if (!isLater(version, newest.version) || refused.includes(version.hash)) return;
   const comes = comingOver(turn, linkId, link, ifEager);
   // g[impl gossip.ask-one]
-  // Announcers are asked in the order of their first announcement, so a peer that announces without sending
-  // cannot block the others.
+  // The peers that announced a payload are asked for it in turn, and a peer that announces again goes to the
+  // end of the queue. So a peer that keeps announcing without sending cannot block the others.
   const others = search?.announcers.filter((announcer) => announcer.linkId !== linkId) ?? [];
   const announcers = [...others, { linkId, version, comes }].slice(0, announcersMax);
   const wanted = search !== null && !isLater(version, search.wanted) ? search.wanted : version;
@@ -62,7 +62,10 @@ export function askNextAnnouncer(turn: Turn): void {
   turn.outputs.push({ do: 'wait', timer: 'search', ms: treeTimes.answer });
 }
 
-/** Returns the given link. If it is retiring, returns the remaining link to the same process. */
+/**
+ * Returns the id of the given link, unless that link is about to close as a duplicate. In that case, returns
+ * the id of the remaining link to the same process.
+ */
 function stayingTwin(turn: Turn, linkId: string): string {
   const link = turn.link(linkId);
   if (link?.retiring !== true) return linkId;
@@ -110,16 +113,17 @@ export function noteRefusedPayload(turn: Turn, hash: string): void {
 
 // g[impl gossip.prune]
 /**
- * A payload came twice: the link that brought the copy becomes lazy, unless the next payload is expected
- * over it.
+ * Handles a duplicate payload by making the link that brought it lazy. The link stays eager if the next
+ * payload is expected over it.
  */
 export function prune(turn: Turn, linkId: string, seq: number): void {
   const { links, source, newest } = turn.state;
   const link = turn.link(linkId);
   if (link === undefined) return;
   const twins = links.filter(({ fingerprint }) => fingerprint === link.fingerprint);
-  // Note on every link to that process that the peer holds the payload. This link may be the duplicate that
-  // closes soon, and neither side mentions a payload again once both have sent it.
+  // Record that the peer has this payload on every link to the same process. This link may be a duplicate
+  // that closes soon. The remaining link would then never learn it, because neither side announces a payload
+  // that both have sent.
   if (seq === newest.version.seq)
     for (const twin of twins) if (twin.boot === link.boot) turn.noteHeld(twin.linkId, newest.version);
   // Never prune the link that is to bring the next payload, or one of two links to the same peer. Two such
@@ -131,8 +135,8 @@ export function prune(turn: Turn, linkId: string, seq: number): void {
 
 // g[impl gossip.swap]
 /**
- * The link that announced the payload before the eager link delivered it becomes eager, and the slower link
- * lazy. The leader's link is never demoted.
+ * Makes the given lazy link eager, because it announced a payload before the eager link delivered that
+ * payload. The slower link becomes lazy, unless it is the link to the leader.
  */
 function swap(turn: Turn, linkId: string): void {
   const { source, claim } = turn.state;
@@ -167,8 +171,8 @@ export function wantAnnouncements(turn: Turn, linkId: string): void {
 }
 
 /**
- * Changes the push mode that we want without sending a hello now. The next round sends one, even if the peer
- * knows which payload we hold.
+ * Changes whether this node wants the link to be eager or lazy, without sending a hello now. The next round
+ * of announcements sends that hello, even if the peer already knows which payload this node has.
  */
 function wantLater(turn: Turn, linkId: string, push: PushMode): void {
   const link = turn.link(linkId);
@@ -178,8 +182,10 @@ function wantLater(turn: Turn, linkId: string, push: PushMode): void {
 
 // g[impl gossip.swap]
 /**
- * The lazy link that announced the payload before the eager link delivered it: the one that was grafted, or
- * else the first announcer. An eager link outside the tree would only announce the next long payload as well.
+ * Finds a link that seems quicker than the eager link, because it announced the payload before the payload
+ * arrived. That is the link that was grafted during the search, or else the first lazy link that announced
+ * it. An announcing link that is already eager counts only if it was grafted, because it would otherwise only
+ * announce the next long payload too.
  */
 function nearerThanSender({ asked, announcers }: Search, arrived: VersionId): Announcer | undefined {
   const ways: readonly Coming[] = asked === null ? ['over-another'] : ['over-another', 'over-either'];

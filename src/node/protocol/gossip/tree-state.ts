@@ -6,7 +6,7 @@
 import type { HelloMessage, PushMode, VersionId } from '../types.ts';
 import type { Claim } from '../wire/hello-from.ts';
 
-/** The newest payload that was verified here, stored or not. */
+/** The newest payload that this node has verified, whether or not it is stored yet. */
 export interface Offer {
   readonly version: VersionId;
   /** The length of the payload's whole `version` line. */
@@ -23,7 +23,10 @@ export interface TreeLink {
   readonly fingerprint: string;
   /** The peer's boot number; null until it said hello. */
   readonly boot: string | null;
-  /** The newest payload that the peer is known to hold, because it claimed or delivered that payload. */
+  /**
+   * The newest payload that the peer is known to have, because the peer named it in a hello or sent it to
+   * this node.
+   */
   readonly theirs: VersionId;
   /** The version number that the peer's last hello claimed. */
   readonly claimedSeq: number;
@@ -33,9 +36,12 @@ export interface TreeLink {
    */
   readonly theyWant: PushMode;
   readonly weWant: PushMode;
-  /** We changed the push mode we want, and no hello has carried it yet. */
+  /**
+   * This node has changed whether it wants the link to be eager or lazy, and has not told the peer in a hello
+   * yet.
+   */
   readonly isModeUnsent: boolean;
-  /** The link was lazy for us from the start. */
+  /** This node asked for a lazy link, with announcements only, when the link opened. */
   readonly beganLazy: boolean;
   /** The peer grafted the link, which makes it eager for payloads of any length. */
   readonly grafted: boolean;
@@ -47,7 +53,8 @@ export interface TreeLink {
   /** The payload that our last hello over this link claimed. */
   readonly announced: VersionId | null;
   /**
-   * No round has announced over this link yet. A new peer needs an announcement to request a long payload.
+   * No round of announcements has covered this link yet. Such links go first, because a new peer can request
+   * a long payload only after an announcement.
    */
   readonly isNew: boolean;
   /** This link duplicates another link to the same peer, and closes in a moment. */
@@ -55,9 +62,11 @@ export interface TreeLink {
 }
 
 /**
- * How an announced payload is expected to arrive. `over-this-link`: the announcing link is eager, and has
- * just greeted. `over-another`: the announcing link is lazy, so another link should bring the payload.
- * `over-either`: both are possible. `when-asked`: the payload comes only after a graft.
+ * How a payload that a peer has announced is expected to arrive.
+ * - `over-this-link`: the announcing link is eager and has just opened, so the payload should follow on it.
+ * - `over-another`: the announcing link is lazy, so another link should bring the payload.
+ * - `over-either`: the announcing link or another one may bring it.
+ * - `when-asked`: the payload comes only if this node grafts the link.
  */
 export type Coming = 'over-this-link' | 'over-another' | 'over-either' | 'when-asked';
 
@@ -68,12 +77,15 @@ export interface Announcer {
 }
 
 /**
- * A payload that was announced and has not arrived: the peers that announced it, and the one that was grafted
- * for it.
+ * The search for a payload that was announced but has not arrived. It records the peers that announced the
+ * payload, and the peer whose link was grafted to request it.
  */
 export interface Search {
   readonly wanted: VersionId;
-  /** The announcers that are still to be asked, in the order of their announcements. */
+  /**
+   * The peers that announced the payload and have not been asked for it yet, in the order of their
+   * announcements.
+   */
   readonly announcers: readonly Announcer[];
   readonly asked: Announcer | null;
 }
@@ -83,15 +95,15 @@ export interface TreeState {
   /** The boot number of this node's process. */
   readonly boot: string;
   /**
-   * A payload whose line is longer than this is announced before it is sent, unless the link was grafted or
-   * has carried a payload.
+   * A payload whose message has more bytes than this counts as long. A long payload is announced before it is
+   * sent, unless the link was grafted or has carried a payload before.
    */
   readonly announceFirstBytes: number;
-  /** The stored payload that hellos claim, or null while the node is in no grove. */
+  /** The stored payload, which this node names in its hellos. Null while the node is in no grove. */
   readonly claim: Claim | null;
   /**
-   * The newest verified payload. Until it is stored, `unlisted` has the members of the stored payload that
-   * have been removed since.
+   * The newest verified payload. While it is not stored yet, `unlisted` has the members that the stored
+   * payload still lists but a newer one has removed, so that they are not sent it.
    */
   readonly newest: Offer & { readonly unlisted?: readonly string[] };
   /** The open links, in the order in which they were opened. */
@@ -104,7 +116,10 @@ export interface TreeState {
   /** Which node delivered or published the newest payload. Only the inspector reads this. */
   readonly delivery: { readonly hash: string; readonly fingerprint: string } | null;
   readonly search: Search | null;
-  /** Hashes of payloads that were refused or parked: they are not asked for. */
+  /**
+   * The hashes of payloads that were refused or parked. This node does not request them when a peer announces
+   * them.
+   */
   readonly refused: readonly string[];
   /** Rounds of announcements since a link had to be grafted, pruned or replaced. */
   readonly quietRounds: number;
@@ -112,7 +127,10 @@ export interface TreeState {
   readonly fullRounds: number;
   /** A round of announcements is due. */
   readonly announcing: boolean;
-  /** The last scheduled round belongs to a burst: its payload was stored before the tree had rested. */
+  /**
+   * The last scheduled round of announcements is part of a burst, which means that its payload followed the
+   * previous one without a pause (see `isRested`).
+   */
   readonly isInBurst: boolean;
   /** No payload was stored for some time, and the stored payload has been announced to every peer. */
   readonly isRested: boolean;
@@ -133,8 +151,8 @@ export type TreeEvent =
     }
   | { readonly type: 'link.greeted' | 'link.heard'; readonly linkId: string; readonly hello: HelloMessage }
   /**
-   * This link is given up for another one to the same peer. `isSameProcess` says that both links lead to the
-   * same process.
+   * The link `linkId` will be closed in favour of `keptId`, another link to the same peer. `isSameProcess`
+   * says that both links lead to the same process.
    */
   | {
       readonly type: 'link.replaced';
@@ -151,7 +169,8 @@ export type TreeEvent =
       readonly linkId: string;
       readonly version: VersionId;
       /**
-       * The peer was removed before the link came up: it is sent its removal unless it holds a later payload.
+       * The peer was removed before the link opened. It is then sent the payload that removed it, unless it
+       * already has that payload or a later one.
        */
       readonly isFormer?: boolean;
     }
@@ -170,7 +189,7 @@ export type TreeEvent =
   | { readonly type: 'payload.stored'; readonly claim: Claim; readonly lineBytes: number }
   /** The link delivered a payload that was stored already, and is pruned. */
   | { readonly type: 'payload.copied'; readonly linkId: string; readonly seq: number }
-  /** The peer holds another payload under our number, and ours is kept. */
+  /** The peer has a different payload with the same number as ours (a fork), and this node keeps its own. */
   | { readonly type: 'payload.forked'; readonly linkId: string; readonly version: VersionId }
   | { readonly type: 'payload.refused'; readonly hash: string }
   | { readonly type: 'refusal.forgotten'; readonly hash: string }
@@ -180,9 +199,15 @@ export type TreeEvent =
   | { readonly type: 'announcements.due' }
   /** An announced payload is still missing: request it from the next announcer. */
   | { readonly type: 'search.due' }
-  /** No payload was stored for some time: announce the next one soon. */
+  /**
+   * No payload was stored for some time, so a burst is over. The tree sends the announcements that it has
+   * skipped, and will announce the next payload without a long delay.
+   */
   | { readonly type: 'rest.due' }
-  /** The start after a crash was a minute ago: hellos stop saying `recovering`. */
+  /**
+   * A minute has passed since this node restarted after a crash, so its hellos stop carrying the flag
+   * `recovering`.
+   */
   | { readonly type: 'recovery.due' };
 
 export type TreeOutput =
@@ -208,7 +233,8 @@ export type PayloadVerified = Extract<TreeEvent, { type: 'payload.verified' }>;
 /** The times of the broadcast tree, in milliseconds. */
 export const treeTimes = {
   /**
-   * The first rounds of announcements after a change of the tree come this long after a payload is stored.
+   * The shortest delay between storing a payload and announcing it. It applies to the first rounds of
+   * announcements after the tree has changed.
    */
   announceMin: 30,
   /**
@@ -217,18 +243,21 @@ export const treeTimes = {
    */
   announceMax: 1_000,
   /**
-   * After this long without a payload, the next one is announced soon again: a few extra messages show
-   * quickly which peers have it.
+   * After this long without a payload, a burst counts as over, and the next payload is announced with the
+   * shortest delay again. That costs a few extra messages, but shows quickly which peers have the payload.
    */
   rest: 1_500,
   /**
-   * When the tree has rested and this further time has passed, the payload is announced even to the peers
-   * that already hold it.
+   * This long after the time `rest` has passed, the stored payload is announced even to the peers that
+   * already have it.
    */
   tellAll: 3_000,
   /** A payload is requested this long after its announcement if no eager link delivered it. */
   search: 18,
-  /** A link asked for a payload has this long to begin its answer, before the next announcer is asked. */
+  /**
+   * After this node has requested a payload from a peer, the peer has this long to start sending it. Then the
+   * next peer that announced the payload is asked.
+   */
   answer: 2_000,
   /** By this time after a crash, a running peer has sent any payload that this node lost in the crash. */
   recovery: 60_000,

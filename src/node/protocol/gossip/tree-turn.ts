@@ -30,8 +30,8 @@ export class Turn {
   }
 
   /**
-   * Notes that the peer holds `version`, unless it is known to hold a later one. A peer never goes back while
-   * its link lasts.
+   * Records that the peer has `version`, unless it is known to have a later one. A peer never returns to an
+   * earlier version while its link is open.
    */
   noteHeld(linkId: string, version: VersionId): void {
     const link = this.link(linkId);

@@ -18,8 +18,9 @@ export function isPrivateAddress(text: string): boolean {
 }
 
 /**
- * Whether a link from `source` may have come in through the NAT mapping of this node's own dial, as that of a
- * restarted hub does.
+ * Whether an inbound link from `source` may have passed through a NAT mapping that this node opened with an
+ * earlier dial. A restarted hub can get through that way, so such a link does not prove that this node can be
+ * dialled.
  */
 export function mayHavePassedNat(source: string, ownAddresses: readonly string[]): boolean {
   return !isPrivateAddress(source) && ownAddresses.every(isPrivateAddress);

@@ -1,6 +1,6 @@
 /**
- * Adds machines that came with an enrolment token to the members, each under a label that no group has and no
- * member ever had.
+ * Adds machines that have presented an enrolment token to the list of members. Each gets a label that is not
+ * the name of a group, and that no member has ever had.
  */
 import { labelCharactersMax } from '../limits.ts';
 import { labelProblem } from '../payload/names.ts';
@@ -10,10 +10,12 @@ const fallbackLabel = 'node';
 
 // g[impl enrolment.labels] g[impl enrolment.together]
 /**
- * Returns the members with the newcomers added. Newcomers beyond `membersMax` are left out, and those who are
- * members already keep their label. `reserved` has the names of groups and the labels of former members.
- * `skipsGaps` says that this list may be incomplete, so every number below the highest one in use counts as
- * reserved too.
+ * Returns the members with the newcomers added. Newcomers beyond `membersMax` are left out, and those that
+ * are already members keep their label.
+ *
+ * `reserved` has the names that a new label must avoid: those of groups, and the labels of former members.
+ * `skipsGaps` says that this list may be incomplete. A numbered label such as `clinic-7` then gets a number
+ * above the highest one in use, because a gap may have belonged to a former member.
  */
 export function withNewcomers(
   members: readonly Member[],

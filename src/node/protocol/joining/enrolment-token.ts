@@ -1,6 +1,7 @@
 /**
- * The token that lets new machines into a grove without a typed fingerprint: `grovetoken1:` + the secret with
- * its checksum + `.` + the body of an invite. Unlike an invite it is secret.
+ * The token that lets new machines join a grove without an operator typing their fingerprints. Its text is
+ * `grovetoken1:`, the secret with its checksum, a dot, and the body of an invite. Unlike an invite, a token
+ * must be kept secret.
  */
 
 import { sha256Hex } from '../crypto/hash.ts';
@@ -13,7 +14,10 @@ import { compactPaste, decodeInvite, encodeInvite, type Invite, invitePrefix, pa
 export interface EnrolmentToken {
   /** 64 hex digits: proves to the leader that the bearer may join. */
   readonly secret: string;
-  /** Where the leader is, its fingerprint and key, and the grove. */
+  /**
+   * The invite inside the token. It has the addresses to dial, the leader's fingerprint and key, and the
+   * grove's id.
+   */
   readonly invite: Invite;
 }
 

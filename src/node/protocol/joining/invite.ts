@@ -19,16 +19,18 @@ export interface Invite {
    * there.
    */
   readonly inviters: readonly PeerTarget[];
-  /** Inviters with host names, at most 4. Absent when there are none. */
+  /**
+   * Like `inviters`, but with host names instead of IP addresses, and at most 4. Absent when there are none.
+   */
   readonly names?: readonly PeerTarget[];
   readonly leader_fp: string;
-  /** 64 hex digits; null in an invite given as ADDR INVITER_FP LEADER_FP. */
+  /** The leader's public key, as 64 hex digits. Null if the invite was typed as ADDR INVITER_FP LEADER_FP. */
   readonly leader_key: string | null;
   /** The grove's id, or null if it is not known yet. */
   readonly grove_id: string | null;
   /**
-   * The public recovery key, as 64 hex digits. It lets the new member verify a recovery if the leader's key
-   * is ever stolen.
+   * The public half of the grove's recovery key, as 64 hex digits. If the leader's key is ever stolen, the
+   * new member needs it to verify a takeover that is signed with the recovery key.
    */
   readonly recovery_key?: string;
   /**
@@ -93,7 +95,7 @@ export function decodeInvite(text: string): InviteResult {
 const lineBreaks = /[=\\]\r?\n[\s>|]*/g;
 /** The marks that mail programs put before a quoted line. */
 const quoteMarks = /^[\s>|]+/gm;
-/** White space, and characters that take no room: programs put them where a long line may be broken. */
+/** Matches white space and zero-width characters, which programs insert where a long line may be broken. */
 const blanks = /[\s\u{ad}\u{200b}-\u{200d}\u{2060}\u{feff}]+/gu;
 /** The most invites or tokens that are examined in one pasted text. */
 export const pastedMax = 16;
@@ -120,8 +122,8 @@ function withoutInvite(compact: string): InviteResult {
 }
 
 /**
- * Reads the invite at the beginning of `text`. The end of its JSON object separates the invite from pasted
- * text behind it.
+ * Reads the invite at the beginning of `text`. The invite ends where its encoded JSON object ends, so any
+ * pasted text after it is ignored.
  */
 function readInvite(text: string): InviteResult {
   const [body = ''] = /^[A-Za-z0-9_-]*/.exec(text.slice(0, inviteCharactersMax)) ?? [];
@@ -144,7 +146,7 @@ function readInvite(text: string): InviteResult {
  * cut off.
  */
 function lengthOfObject(text: string): number | null {
-  // Base64url decodes groups of four characters: fill up the last group.
+  // Base64url is decoded in groups of four characters, so pad the last group.
   const bytes = decodeBase64url(text.padEnd(Math.ceil(text.length / 4) * 4, 'A')) ?? new Uint8Array();
   let depth = 0;
   let isText = false;
@@ -174,7 +176,7 @@ export function invitersOf({ inviters, names = [] }: Invite): readonly PeerTarge
   return [...names, ...inviters];
 }
 
-/** The invite in `grove join ADDR INVITER_FP LEADER_FP`. */
+/** Builds an invite from the three arguments of `grove join ADDR INVITER_FP LEADER_FP`. */
 export function inviteFromParts(
   address: string,
   inviterFingerprint: string,
@@ -235,7 +237,10 @@ function invitersFromJson(list: Json | undefined): readonly PeerTarget[] | null 
   return read;
 }
 
-/** An encoded invite must have an IP address, because programs that do not know host names need one. */
+/**
+ * Checks an invite that is encoded as text. Such an invite must have an IP address, because releases that do
+ * not support host names could not use it otherwise.
+ */
 function checkWritten(invite: Invite): InviteResult {
   if (invite.inviters.length > 0) return check(invite);
   return refuse('bad_address', 'an invite has at least one IP address, beside any names');

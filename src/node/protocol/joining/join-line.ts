@@ -2,9 +2,9 @@
 import { type SignerList, signerLines } from '../signers/signer-list.ts';
 
 /**
- * Builds the command line. It trusts the signers' keys before it joins, so that they are in place when the
- * machine's first version arrives. `join` is the command that joins, which differs for a node without the
- * package.
+ * Builds the command line that joins a machine to the grove. The line first makes the machine trust the keys
+ * of the apps' signers, so that they are in place when its first version arrives. `join` is the command that
+ * joins, which is different on a machine where Grove was not installed as a package.
  */
 export function joinLine(
   token: string,

@@ -1,7 +1,7 @@
 /**
- * An enrolment that a member passes on to a leader which cannot be dialled. The machine signs its request and
- * seals it for the leader, and the leader signs its answer, so the member in between learns no secret and can
- * change nothing.
+ * Enrolment through a member, for a new machine that cannot dial the leader. The member forwards the
+ * machine's request and the leader's answer. The machine signs its request and encrypts it for the leader,
+ * and the leader signs its answer, so the member learns no secret and can change nothing.
  */
 
 import { sha256Hex } from '../crypto/hash.ts';
@@ -27,9 +27,15 @@ export type EnrolmentMessage = { readonly type: 'enrolment' } & (
   | { readonly step: 'offer'; readonly valid_ms: number }
   | { readonly step: 'request'; readonly id: number; readonly sealed: string }
   | ({ readonly step: 'answer'; readonly id: number } & SignedAnswer)
-  /** A key that the member's trust gate did not admit, because no token is valid. */
+  /**
+   * Tells the leader that a machine with this key tried to enrol, and that the member refused its connection
+   * because no token is valid at the moment.
+   */
   | { readonly step: 'knock'; readonly fingerprint: string }
-  /** The leader did not take the request: it is over the member's bound, or cannot be opened. */
+  /**
+   * The leader has not processed the enrolment request, for example because the member has exceeded its rate
+   * limit, or because the request cannot be decrypted.
+   */
   | { readonly step: 'declined'; readonly id: number }
 );
 
@@ -110,8 +116,8 @@ export function readEnrolment(value: JsonObject): EnrolmentMessage | 'unknown' |
 }
 
 /**
- * Returns the bytes that a machine signs for its request. They include the leader's key, so that one leader
- * cannot show the request to another.
+ * Returns the bytes that a machine signs for its request. They include the leader's key, so that a leader
+ * cannot replay the request to another grove's leader.
  */
 function requestBytes(request: string, leaderKey: string): Uint8Array {
   return signedBytes(signatureDomains.enrolRequest, utf8Bytes(leaderKey + request));

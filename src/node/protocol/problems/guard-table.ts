@@ -1,7 +1,8 @@
 /**
  * The table of all guards. A guard is a refusal that an operator may lift with `--accept CODE`, because only
- * a person can know whether the risk is intended. Code that finds a guard's condition passes only the facts
- * to `guarded`. The codes are stable, and docs/reference/guards.md has a row for each.
+ * a person can know whether the risk is intended. Code that detects a guard's condition passes only the facts
+ * to `guarded`, and the wording comes from this table. The codes are stable, and docs/reference/guards.md has
+ * a row for each.
  */
 import type { ErrorCode } from '../types.ts';
 import { run, say, step, type Wording } from './wording.ts';
@@ -15,11 +16,14 @@ export interface GuardEntry {
   readonly button: string;
   /** The refusal's error code, which is `requirements_invalid` by default. */
   readonly error?: ErrorCode;
-  /** A dry run succeeds, and names the guard in a note. */
+  /** In a dry run this guard does not refuse the request, and is only mentioned in a note. */
   readonly isNoteInPreview?: true;
 }
 
-/** Makes the entry of a guard whose message is written by the code that finds it. */
+/**
+ * Makes the table entry for a guard that has no wording of its own. The code that detects the guard's
+ * condition supplies the whole message, as `lines`.
+ */
 function ofLines(risk: string, button: string) {
   return {
     words: ({ lines }: { lines: Wording | string }) => say`${lines}`,
@@ -30,14 +34,14 @@ function ofLines(risk: string, button: string) {
 }
 
 export const guardTable = {
-  // Values
+  // Guards about values and apps.
   'failed-value': {
     words: ({ failures, remedy }: { failures: string; remedy?: Wording }) =>
       say`${failures}. ${remedy ?? 'Try it again with --try-on'}`,
     risk: 'members get it without a trial, and it may fail on all of them',
     button: 'Publish the failed value',
-    // This must not fail a dry run, because a job previews its file without `--try-on` before it tries the
-    // file.
+    // This guard must not fail a dry run. A CI job first previews its params file without `--try-on`, and
+    // only then applies the file as a trial.
     isNoteInPreview: true,
   },
   'kept-data': {
@@ -128,7 +132,7 @@ export const guardTable = {
     error: 'not_found',
   },
 
-  // Secrets
+  // Guards about secrets.
   'new-reader': {
     words: ({ readers, doubts }: { readers: string; doubts?: Wording }) => say`${readers}${doubts ?? ''}`,
     risk: 'they get the secret, and no later version takes that back',
@@ -170,7 +174,7 @@ export const guardTable = {
   },
   'private-key': ofLines('every member can read these keys', 'Publish these keys'),
 
-  // Members
+  // Guards about members.
   'not-joined': {
     words: ({ lines }: { lines: string }) =>
       say`${lines}\nCorrect a misspelt label, or let the site join first`,
@@ -184,7 +188,7 @@ export const guardTable = {
     button: 'Cut them off',
   },
 
-  // Leaders
+  // Guards about leaders.
   holding: {
     words: ({ after }: { after: 'restore' | 'copy' }) =>
       say`this leader ${after === 'copy' ? 'was started from a copy of its database' : 'was restored from a backup'} and has heard no member since, so it refuses changes: the members may have newer versions. Wait until ${step('grove peers')} shows a link`,

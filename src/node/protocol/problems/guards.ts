@@ -1,11 +1,11 @@
 /**
  * Makes refusals from `guardTable`, and decides which of them block a request.
  *
- * An operator who lifts a guard must know all that this lets through. So the code that checks a request does
- * not stop at the first guard: it collects the refusal of each, and `unacceptedGuards` drops the accepted
- * ones and joins the others into one refusal.
+ * An operator who lifts a guard must know every risk that the request then runs. So the code that checks a
+ * request does not stop at the first guard: it collects the refusal of each, and `unacceptedGuards` drops the
+ * accepted ones and joins the others into one refusal.
  *
- * What must always hold: `--accept CODE` lifts no guard but that one.
+ * What must always hold: `--accept CODE` lifts only the guard with that code.
  */
 
 import type { Json, JsonObject, Refusal } from '../types.ts';
@@ -18,7 +18,8 @@ export interface Accepting {
   readonly accept?: readonly string[] | undefined;
 }
 
-// This is a type, because an interface would not count as JSON.
+// `ShownGuard` is declared as a type, because TypeScript does not accept an interface where `Json` is
+// expected.
 /** One entry of a refusal's `details.guards`. */
 export type ShownGuard = {
   readonly code: string;
@@ -29,7 +30,10 @@ export type ShownGuard = {
   readonly button: string;
 };
 
-/** What the checks of a request found. Null stands for a check that passed. */
+/**
+ * The results of the checks on a request: a refusal for each check that objects, and null for each that
+ * passed.
+ */
 export type Objections = readonly (Refused | null)[];
 
 type Facts = { [Code in GuardCode]: Parameters<(typeof guardTable)[Code]['words']>[0] };
@@ -42,7 +46,7 @@ export function accepts({ accept }: Accepting, code: GuardCode): boolean {
   return (accept ?? []).includes(code);
 }
 
-/** The refusal of one guard. */
+/** Builds the refusal for one guard from its entry in `guardTable` and the given facts. */
 export function guarded<Code extends GuardCode>(
   code: Code,
   facts: Facts[Code],
@@ -58,8 +62,9 @@ export function guarded<Code extends GuardCode>(
 
 // i[impl guards.listed] i[impl guards.accept]
 /**
- * Joins the guards that the request has not accepted into one refusal with a line for each, or returns null
- * if none is left. A refusal that is not a guard cannot be lifted, and is returned in their place.
+ * Joins the guards that the request has not accepted into one refusal, with one line for each guard. Returns
+ * null if the request has accepted all of them. If any of the refusals is not a guard, it cannot be lifted,
+ * so that refusal is returned alone.
  */
 export function unacceptedGuards(accepting: Accepting, objections: Objections): Refused | null {
   const refusals = objections.flatMap((objection) => objection?.reason ?? []);
@@ -78,7 +83,10 @@ export function unacceptedGuards(accepting: Accepting, objections: Objections): 
   return refuse(code, text, { ...joinedDetails(left), actions, guards });
 }
 
-/** The same refusal, with `lead` in front of the sentence of each guard. */
+/**
+ * Returns a copy of the refusal in which the text `lead` comes before its message, and before the message of
+ * each of its guards.
+ */
 export function withLead(lead: string, { reason }: Refused): Refused {
   const guards = guardsOf(reason).map((guard) => ({ ...guard, message: lead + guard.message }));
   return refuse(reason.code, lead + reason.message, { ...reason.details, guards });

@@ -3,7 +3,8 @@
  * steps. Code that finds a problem passes only the facts to `problemOf`. The codes are stable, and
  * docs/operating/problems.md has a row for each problem.
  *
- * The order matters, because the leader shows the first of the problems that a member reports.
+ * The order matters, because when a member reports several problems, the leader shows the one that comes
+ * first in this table.
  */
 
 import { fewOf } from '../encoding/few-of.ts';
@@ -43,26 +44,32 @@ export interface ProblemEntry {
   /** The message on the node that has the problem. */
   readonly words: (...facts: never[]) => Wording;
   /**
-   * The state of a member that reports the code. `behind`: it takes no version. `failing`: it fails to apply
-   * its version.
+   * How the leader regards a member that reports this problem. `behind` means that the member accepts no new
+   * version. `failing` means that it fails to apply the version that it has.
    */
   readonly memberIs?: 'behind' | 'failing';
   /**
-   * How the notifier treats the problem. Without this column, the problem is a finding of the machine that
-   * has it.
-   * - `never`: no finding. The problem ends by itself, is told in another way, or is over before a message
-   *   could arrive.
-   * - `unless-held`: no finding if an operator's hold of an app explains it.
-   * - `as-leader`: a leader has the problem for the whole grove, and loses sight of it when it stops leading.
-   * - `blinds`: most troubles are read from the database, so beside this problem their absence proves
-   *   nothing.
+   * How the notifier treats the problem. By default it notifies operators, and attributes the problem to the
+   * machine that has it.
+   * - `never`: it sends no notification. The problem ends by itself, is reported in another way, or is over
+   *   before a message could arrive.
+   * - `unless-held`: it sends no notification if an operator has put an app on hold, which explains the
+   *   problem.
+   * - `as-leader`: the problem concerns the whole grove, but only the leader can see it. So it has not ended
+   *   just because a node stops leading.
+   * - `blinds`: the problem keeps the node from reading its database, where most troubles are recorded. While
+   *   it lasts, a trouble that is no longer reported may still exist.
    */
   readonly notify?: 'never' | 'unless-held' | 'as-leader' | 'blinds';
-  /** The leader's text for a member that reports only the problem's code. */
+  /**
+   * The text that the leader shows for a member whose report has the problem's code, but does not name an
+   * affected app.
+   */
   readonly ofMember?: (member: Machine) => MemberReason;
   /**
-   * The message of the problem that the leader itself has while these members report the code. A problem that
-   * one of the daemon's actors finds is put into the member's report only if its entry has this field.
+   * The message of a problem that the leader lists as its own, for as long as these members report the code.
+   * If one of the daemon's actors detects the problem on a member, the member reports it only when its entry
+   * has this field.
    */
   readonly ofMembers?: (members: string) => Wording;
   /** The leader's text for a member whose report names the app that has the problem. */
@@ -79,7 +86,7 @@ export type TextForm = 'state' | 'verb' | 'deed' | 'app';
 export interface MemberReason {
   readonly reason: string;
   readonly next: Wording | null;
-  /** The form of `reason` when it is about an app. The default is `app`. */
+  /** The grammatical form of `reason`, if the reason is about an app. The default is `app`. */
   readonly form?: TextForm;
 }
 
@@ -112,7 +119,7 @@ const emptyDefault = 'An app param that needs no value gets default_value: "" in
 const windowExamples = 'hours such as "Mon-Fri 19:00-06:00", or "always"';
 const lookAtDisk = 'Look at the disk of this machine before it loses more';
 
-/** The entry for one reason why a member does not take a signed definition. */
+/** Makes the table entry for one of the reasons why a member refuses an app's signed definition. */
 function refusedApp(title: string, why: string, remedy: (app: string) => Wording) {
   return {
     gravity: 'warning',
@@ -125,7 +132,10 @@ function refusedApp(title: string, why: string, remedy: (app: string) => Wording
   } as const satisfies ProblemEntry;
 }
 
-/** The entry for one reason why the files of an app do not come. `state` follows the name of the app. */
+/**
+ * Makes the table entry for one of the reasons why a member cannot fetch an app's files. `state` is the text
+ * that follows the app's name in the message.
+ */
 function stuckFetch(title: string, state: string) {
   return {
     gravity: 'warning',
@@ -141,7 +151,7 @@ function stuckFetch(title: string, state: string) {
 }
 
 export const problemTable = {
-  // Versions that a node cannot take or use
+  // Problems with versions that a node cannot accept or use.
   'disk-read-only': {
     gravity: 'grave',
     title: 'The disk takes no writes',
@@ -320,7 +330,7 @@ export const problemTable = {
     }),
   },
 
-  // Apps
+  // Problems with apps.
   'install-failed': {
     gravity: 'warning',
     title: 'An app could not be installed',
@@ -401,7 +411,8 @@ export const problemTable = {
       misfit: string,
       isUnreadableSecret: boolean,
     ) => {
-      // For a secret that this node cannot read, `misfit` already ends with advice of its own.
+      // If the value is a secret that this node cannot read, the text `misfit` already ends with its own
+      // advice, so do not also advise publishing another value.
       const other =
         groveParam === memberLabelName ? 'Rename this member on the leader' : 'Publish another value';
       const remedy = isUnreadableSecret ? 'If the app can do without it,' : `${other}, or`;
@@ -458,8 +469,8 @@ export const problemTable = {
     ) => {
       const { name, othersHaveIt, isSecret, only } = facts;
       const missing = `${name}, which ${othersHaveIt ? 'only other members have' : 'the grove does not have'}`;
-      // Advise setting the value on the member. A value for the whole grove would start every new site with
-      // that value instead of its own.
+      // Advise setting the value only for this member. If it were set for the whole grove, every new site
+      // would start with that value instead of getting its own.
       const on = only === undefined ? 'MEMBER' : { fingerprint: only.fp, label: only.label };
       const set = step('grove param set', name, ...(isSecret ? secretArguments : ['VALUE']), '--on', on);
       const other = othersHaveIt
@@ -611,7 +622,7 @@ export const problemTable = {
       say`the value of the param ${name} ${flaw}: apps do not take it. Set it again with ${step('grove param set', name)}`,
   },
 
-  // Membership and keys
+  // Problems with membership and keys.
   revoked: {
     gravity: 'grave',
     title: 'This node was revoked',
@@ -705,7 +716,7 @@ export const problemTable = {
       say`this node was restored from a backup or an older copy, and nobody has confirmed its operator keys, of which one may have been revoked since: ${listed(labels)}. Read ${step('keys list')}, run ${step('keys revoke')} for each key that should not work, then ${step('keys confirm')}`,
   },
 
-  // The leader
+  // Problems with the leader.
   fork: {
     gravity: 'grave',
     title: 'The leader signed one version twice',
@@ -814,7 +825,7 @@ export const problemTable = {
     },
   },
 
-  // The disk
+  // Problems with the disk.
   'damaged-rows': {
     gravity: 'warning',
     title: 'Part of the database cannot be read',
@@ -889,7 +900,7 @@ export const problemTable = {
       say`${path} cannot be written, so that seedling-ctl on this machine does not find this node (${reason}): make room on its disk, or make the directory writable. It is tried again every ${retryMs / 1_000} s`,
   },
 
-  // The network
+  // Problems with the network.
   'loopback-only': {
     gravity: 'warning',
     notify: 'never',
@@ -966,7 +977,7 @@ export const problemTable = {
     words: (error: string) => say`${error}`,
   },
 
-  // Advice
+  // Advice, which does not mean that anything is wrong.
   'no-recovery-key': {
     gravity: 'advice',
     title: 'The grove has no recovery key',
@@ -1093,7 +1104,10 @@ type LostKind =
   | 'trialsEnded'
   | 'trialsBegun';
 
-/** The changes of a version that the grove went on without, by name. */
+/**
+ * The changes that were lost when the grove discarded a version. For each kind of change, it lists the names
+ * of the affected members, params or trials.
+ */
 export type LostChanges = { readonly [Kind in LostKind]: readonly string[] } & {
   readonly blocksSecrets: boolean;
   readonly isBaseUnknown: boolean;
@@ -1138,7 +1152,10 @@ function setSecret(...options: readonly string[]): Wording {
   return step('grove param set', 'NAME', ...secretArguments, ...options);
 }
 
-/** Names the refused values. `names` may be empty, because a full report may have had no room for them. */
+/**
+ * Describes the values that an app has refused, given the names of their params. `names` may be empty,
+ * because the member's report may have had no room for them.
+ */
 function refusedText(names: string): string {
   if (names === memberLabelName) return "the member's label";
   return names === '' ? 'a value' : `the value of ${names}`;

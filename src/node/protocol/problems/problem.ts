@@ -1,6 +1,6 @@
 /**
- * Makes the problems and the advice of answers from `problemTable`, and looks up the codes that members
- * report.
+ * Builds the problems and the advice that a node returns to operators from `problemTable`, and looks up the
+ * problem codes that members report.
  */
 import { type ProblemEntry, problemTable, type Severity } from './problem-table.ts';
 import type { Action, Wording } from './wording.ts';
@@ -41,8 +41,9 @@ export function problemEntry(code: string): ProblemEntry | undefined {
 }
 
 /**
- * A leader's problems for the entries with `ofMembers`. `membersWith` names the members that report a code,
- * or returns null.
+ * Builds the problems that the leader lists because its members report them. These are the table's entries
+ * that have `ofMembers`. `membersWith` returns the names of the members that report a code, or null if none
+ * does.
  */
 export function problemsOfMembers(
   membersWith: (code: ProblemCode) => string | null,

@@ -11,7 +11,7 @@ const refusalTable = {
     code: 'not_found',
     message: 'this node is in no grove: run `init` or `join` first',
   }),
-  /** The operator interface puts the leader's label into the message: see `namingTheLeader`. */
+  /** The operator interface later adds the leader's label to this message. See `namingTheLeader`. */
   'not-leader': (leader_fp: string) => ({
     code: 'requirements_invalid',
     message: 'not the leader: only the leader can change the grove',
@@ -23,8 +23,8 @@ const refusalTable = {
     details: { current_seq: current },
   }),
   /**
-   * The leader reviews the change again by itself. An operator sees this only if other changes keep coming
-   * first.
+   * Another change was published while this one was being reviewed. The leader then reviews it again
+   * automatically, so an operator sees this refusal only if that keeps happening.
    */
   'needs-review': () => ({
     code: 'operation_in_progress',

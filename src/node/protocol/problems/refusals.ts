@@ -1,6 +1,7 @@
 /**
- * The verdict with which a draft refuses a change, and a method a request. Some refusals have `details` that
- * hold as data what their message says, so that no client has to read the message.
+ * The result with which the drafting of a version refuses a change, or a method refuses a request. Some
+ * refusals repeat the facts of their message as data in `details`, so that no client has to parse the
+ * message.
  */
 import type { ErrorCode, JsonObject, Refusal } from '../types.ts';
 import type { Wording } from './wording.ts';
@@ -14,7 +15,10 @@ export function refuse(code: ErrorCode, message: string, details?: JsonObject): 
   return { ok: false, reason: details === undefined ? { code, message } : { code, message, details } };
 }
 
-/** A refusal that names commands. The page makes its buttons from `details.actions`. */
+/**
+ * Builds a refusal whose message suggests commands. The inspector page turns them into buttons, using
+ * `details.actions`.
+ */
 export function refuseWithSteps(
   code: ErrorCode,
   { text, actions }: Wording,
@@ -24,8 +28,8 @@ export function refuseWithSteps(
 }
 
 /**
- * A refusal of one field of a request. The command line prints `details.problem` after the name of its own
- * option.
+ * Builds the refusal for one invalid field of a request. The command line prints `details.problem` after the
+ * name of the option that corresponds to the field.
  */
 export function refuseField(field: string, problem: string, details?: Refusal['details']): Refused {
   return refuse('invalid_request', `${field}: ${problem}`, { ...details, field, problem });

@@ -3,15 +3,16 @@
  *
  * Advice is read by an operator in a terminal, by the page, which offers buttons, and by scripts. No program
  * may search the sentence for its commands, because a better wording would then break that program. So a
- * sentence is put together with `say` from text and steps, and each step both prints its command and adds
- * itself to `actions`.
+ * sentence is put together with `say` from text and steps. A step is a command that the operator can run, and
+ * it is both printed in the sentence and added to `actions`.
  *
- * The sentence spells a step as a person types it: `revoke clinic-7`. The action keeps the spelling that
- * every release understands and that a new label does not change: `grove revoke 3fa2b1c09d7e`.
+ * The sentence spells a step as a person types it: `revoke clinic-7`. The action uses the long spelling,
+ * which every release understands, and a fingerprint, which stays valid when the member is renamed:
+ * `grove revoke 3fa2b1c09d7e`.
  */
 import { shortFingerprint } from '../crypto/keys.ts';
 
-// This is a type, because an interface would not count as JSON.
+// `Action` is declared as a type, because TypeScript does not accept an interface where `Json` is expected.
 /** A command that the operator can run as a next step. */
 export type Action = {
   /** The whole command line. A word in capitals, such as FILE, is for the operator to fill in. */
@@ -62,7 +63,10 @@ export function joinWordings(parts: readonly Part[]): Wording {
   return { text, actions };
 }
 
-/** A word of a command, or the member that it names. */
+/**
+ * An argument of a suggested command. It is either a plain word, or a member, which is printed by its label
+ * or its fingerprint.
+ */
 type Argument = string | { readonly fingerprint: string; readonly label?: string | undefined };
 
 /** A command of `seedling-ctl`, printed without the program's name. */
@@ -126,7 +130,10 @@ function quoted(line: string, { run, command, args, on }: Action): Wording {
   return { text, actions: [{ run, command, args, on, span: { from: 0, to: text.length } }] };
 }
 
-/** Extends a step over the whole text, so that a button replaces all of the words. */
+/**
+ * Widens the `span` of the wording's commands to its whole text, so that the page's button replaces all of
+ * the words, and not only the quoted command.
+ */
 export function asOneStep({ text, actions }: Wording): Wording {
   return { text, actions: actions.map((action) => ({ ...action, span: { from: 0, to: text.length } })) };
 }
@@ -136,7 +143,10 @@ export function run(command: Wording, verb = 'run'): Wording {
   return asOneStep(say`${verb} ${command}`);
 }
 
-/** A step that the sentence describes without quoting its command. */
+/**
+ * Keeps a command as an action for programs, but removes its text. Use it where the sentence describes the
+ * command without quoting it.
+ */
 export function unquoted({ actions }: Wording): Wording {
   return { text: '', actions: actions.map(({ span: _span, ...action }) => action) };
 }
@@ -148,7 +158,10 @@ export function atMachine({ label: _label, ...machine }: Machine, { text, action
   return { text, actions: actions.map((action) => ({ ...action, ...machine })) };
 }
 
-/** Like `atMachine`, and adds "on it" unless the reader is at that machine. */
+/**
+ * Marks the commands of a wording to be run on `machine`, like `atMachine`. It also appends "on it", unless
+ * that machine is the node that answered.
+ */
 export function onIt(machine: Machine, wording: Wording): Wording {
   return machine.on === 'here' ? wording : say`${atMachine(machine, wording)} on it`;
 }
@@ -171,7 +184,8 @@ export function nextSteps(wording: Wording | null): NextSteps {
 }
 
 /**
- * The `notes` of an answer, and its `advice`: those notes that have steps. Each is absent when it is empty.
+ * Builds two fields of an answer: `notes` has the text of every note, and `advice` has the notes that suggest
+ * commands. Each field is left out when it is empty.
  */
 export function noteFields(given: readonly (Wording | string)[]) {
   const all = given.map((note) => say`${note}`);

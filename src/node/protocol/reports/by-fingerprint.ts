@@ -51,7 +51,10 @@ export class ByFingerprint<Value> {
     return kept.length === this.size ? this : ByFingerprint.of(kept);
   }
 
-  /** The entries that an earlier copy lacks or has with another value. Shared parts are not read. */
+  /**
+   * Returns the entries that were added or changed since `earlier`, an older copy of this map. Parts that
+   * both copies share cannot differ, so they are skipped.
+   */
   changedSince(earlier: ByFingerprint<Value>): readonly [string, Value][] {
     const changed: [string, Value][] = [];
     for (const [index, part] of this.parts.entries()) {
@@ -72,8 +75,8 @@ export class ByFingerprint<Value> {
 }
 
 /**
- * Makes a function that lists the entries that `picks` chooses. After a change, it calls `picks` again only
- * for the changed parts.
+ * Makes a function that lists the entries of a map for which `picks` returns true. The result is cached for
+ * each part of the map, so a changed copy calls `picks` again only for its changed parts.
  */
 export function selection<Value>(picks: (value: Value) => boolean) {
   const ofPart = memoized((part: Part<Value>) => [...part].filter(([, value]) => picks(value)));
@@ -99,8 +102,8 @@ function spread<Value>(parts: readonly Part<Value>[], count: number): readonly P
 }
 
 /**
- * A copy of a plain record with changed entries. For a large record it is quicker than a spread: see the
- * bench `shortcuts`.
+ * Copies a plain record, and sets the given entries in the copy. For a large record this is faster than the
+ * spread syntax, as the benchmark `shortcuts` shows.
  */
 export function recordWith<Value>(
   record: Readonly<Record<string, Value>>,

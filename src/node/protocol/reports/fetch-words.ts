@@ -1,4 +1,7 @@
-/** The words that tell an operator how far a fetch has come, why it is stuck, and what helps. */
+/**
+ * The texts that tell an operator how far a member has got with fetching an app's files, why the fetch is
+ * stuck, and how to fix that.
+ */
 import { atMachine, ctlStep, say, type Wording } from '../problems/wording.ts';
 import type { FetchProgress } from './report-files.ts';
 

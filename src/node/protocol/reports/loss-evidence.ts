@@ -2,12 +2,13 @@
  * The evidence from which the leader concludes that a member is off.
  *
  * A quiet member reports once an hour, so silence proves nothing. Instead each node puts two facts in its
- * report: the members whose links it lost, and its upstream neighbour, which would report the loss of this
- * node. The leader keeps the newest report of each member, together with the losses and ended processes that
- * only earlier reports showed. `member-losses.ts` and `cut-off.ts` draw the conclusions.
+ * report: the members whose links it lost, and its upstream, which is the neighbour that takes its reports
+ * towards the leader and would report the loss of this node. The leader keeps the newest report of each
+ * member, together with the losses and ended processes that only earlier reports showed. `member-losses.ts`
+ * and `cut-off.ts` draw the conclusions.
  *
- * What must always hold: a node keeps one report of each member, the one with the highest count. That bounds
- * every list of the relay.
+ * What must always hold: a node keeps one report of each member, the one with the highest count. So no list
+ * of the relay can grow beyond the size of the grove.
  */
 import { reportLostMax } from '../limits.ts';
 import { isListed } from '../payload/member-list.ts';
@@ -29,12 +30,13 @@ import { reportHistoryOf } from './report-history.ts';
 
 export interface EvidenceState {
   /**
-   * The upstream neighbour that this node's report names: the next hop towards the leader, if there was one.
+   * The neighbour that this node's report names as its upstream. It is the next hop towards the leader, if
+   * the node had a route when it made the report.
    */
   readonly upstream?: Upstream | undefined;
   /**
-   * There was no next hop when the upstream was chosen. The report then names another neighbour until this
-   * node finds a route to the leader.
+   * This node had no route to the leader when it chose the upstream for its report. The report then names
+   * another neighbour instead, and is made again once the node finds a route.
    */
   readonly lackedRoute: boolean;
   /** Authors whose reports are not saved yet. */
@@ -53,8 +55,9 @@ export const noEvidence: EvidenceState = { lackedRoute: false, unsaved: [] };
 export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'> {
   // g[impl report.lost-links]
   /**
-   * Notes a loss if the link was the last one to its member. Returns whether this node's report is now
-   * outdated, either by that loss or because the link to its upstream has ended.
+   * Handles the end of a link. If the link was lost, and was the last one to its member, records that member
+   * as lost. Returns whether this node's report is now outdated, either because of that loss or because the
+   * link to its upstream has ended.
    */
   noteLinkEnd(link: RelayLink, loss: Omit<LostLink, 'fp'> | null): boolean {
     const { links, membership, lost } = this.facts;
@@ -67,8 +70,8 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
 
   // g[impl report.too-old]
   /**
-   * Notes as lost a member that was refused because its release is too old. Returns whether that is news,
-   * since such a member dials again and again.
+   * Records a member as lost after this node has refused it because its release is too old. Returns whether
+   * the loss is new. Such a member dials again and again, and not every refusal should cause a report.
    */
   noteTooOld(fp: string, now: number): boolean {
     const { membership, lost, known } = this.facts;
@@ -91,8 +94,8 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
 
   // g[impl report.lost-in-turn]
   /**
-   * Marks the losses that a report has named, because a hub can lose more members than one report holds.
-   * Returns whether losses remain for another report.
+   * A hub can lose more members than one report can list. In that case, this marks the losses that the given
+   * report has listed, and returns whether others remain for a further report.
    */
   markReported({ lost }: Report): boolean {
     if (this.facts.lost.length <= reportLostMax) return false;
@@ -101,8 +104,9 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
   }
 
   /**
-   * Marks all losses as unreported, because the leader keeps the losses of earlier reports only in memory,
-   * and may have missed a report. Returns whether they have to be reported again.
+   * Marks all losses as unreported, if there are more than one report can list, and returns whether it did.
+   * They must be reported again from time to time, because the leader may have missed a report, and keeps the
+   * losses from earlier reports only in memory.
    */
   unmarkReported(): boolean {
     if (this.facts.lost.length <= reportLostMax) return false;
@@ -124,7 +128,7 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
   }
 
   // g[impl report.newest]
-  /** Replaces the known reports of these authors. */
+  /** Stores each of these reports in place of the previous report of its author. */
   keep(reports: readonly VerifiedReport[], now: number, from: Sender | undefined): void {
     const leads = isLeading(this.facts);
     const rows = reports.map(({ fingerprint, report, heardMs = now }): Row => {
@@ -143,8 +147,8 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
         ...(ended !== undefined && { ended }),
         ...(earlierLost.length > 0 && { earlierLost }),
       };
-      // Skip the check for clones on this node's own report, because a peer may send back a report from an
-      // earlier process as a reminder.
+      // Do not look for a cloned node in this node's own reports. If this node has lost its report counter, a
+      // peer sends back a report from its earlier process, whose old boot number would look like a clone.
       return [fingerprint, fingerprint === this.facts.fingerprint ? known : withBoot(known, before)];
     });
     this.#write(rows);
@@ -183,9 +187,10 @@ function withEndOf(last: KnownReport, replacedMs: number, lostMs = replacedMs): 
 
 // g[impl report.lost]
 /**
- * Dates reports back that are older than their arrival suggests, and returns them. A report can wait at a hub
- * for as long as the leader is away, so its arrival is no sign of life. If the upstream that it names reports
- * the author as lost, the report is older than that loss.
+ * Backdates reports that are older than their arrival time suggests, and returns the changed rows. A report
+ * can wait at a hub for as long as the leader is away, so its arrival does not prove that the author is
+ * alive. If the author's upstream neighbour reports the author as lost, the author's report must be older
+ * than that loss.
  */
 function datedByUpstream([upstream, heard]: Row, known: RelayFacts['known']): Row[] {
   return lostLinksOf(heard).flatMap(({ fp, sinceMs }): Row[] => {

@@ -2,15 +2,18 @@
 import { reportLostMax } from '../limits.ts';
 import type { Report } from '../types.ts';
 
-/** A member whose last link with one node ended. Times are milliseconds by this node's monotonic clock. */
+/**
+ * A node's record that its last link to a member has ended. Times are in milliseconds, by this node's
+ * monotonic clock.
+ */
 export interface LostLink {
   readonly fp: string;
   readonly sinceMs: number;
   /** The member said that it leaves the grove. */
   readonly hasLeft: boolean;
   /**
-   * The member said that it stops. Reports do not carry this, so only the node at the other end of the link
-   * knows it.
+   * The member said that it is shutting down. Reports do not carry this flag, so only the node at the other
+   * end of the link knows it.
    */
   readonly hasStopped?: true;
   /** The member was refused, because its program is too old. */
@@ -32,9 +35,9 @@ export interface HeardReport {
   readonly fingerprint: string;
   readonly report: Pick<Report, 'at' | 'lost'>;
   readonly heardMs: number;
-  /** Another member brought the report, not the author's own link. */
+  /** The report was relayed by another member, and did not come directly from its author. */
   readonly isRelayed?: boolean;
-  /** The losses from this author's earlier reports that the present report has no room for. */
+  /** The losses that this author listed in earlier reports, and that do not fit into its current report. */
   readonly earlierLost?: readonly LostLink[];
 }
 
@@ -42,7 +45,10 @@ export interface HeardReport {
 export interface Loss extends Pick<LostLink, 'hasLeft' | 'hasStopped' | 'isTooOld'> {
   /** When the member's last link ended. */
   readonly sinceMs: number;
-  /** The earliest time at which this node could learn of the loss. The member counted as heard until then. */
+  /**
+   * The earliest time at which this node could have learned of the loss. Until then, the member counted as
+   * running.
+   */
   readonly knownMs: number;
   /**
    * No node saw the member's link end. The leader has only lost its route to the member, which may well be
@@ -58,8 +64,9 @@ export const timestampStepMs = 1_000;
 
 // g[impl report.lost]
 /**
- * Returns the members that are off. A lost member does not count if it is known to have kept running, because
- * it reported later or reported the loss of the same link itself. `own` has the links that this node lost.
+ * Returns the members that are off, judging by the lost links in the `heard` reports and by this node's `own`
+ * lost links. A lost link is ignored if its member is known to have kept running: the member has reported
+ * since, or has itself reported the loss of the same link.
  */
 export function lossesOf(
   heard: readonly HeardReport[],
@@ -86,13 +93,14 @@ export function lossesOf(
   }
   if (own === null) return losses;
   for (const link of own.lost) {
-    // A report that arrived over the lost link itself describes an earlier loss. Stored reports lack
-    // `isRelayed`, and count as relayed.
+    // If the member also reports this node as lost, only the link broke, and the member still runs. That
+    // holds only for a relayed report: one that arrived over the lost link itself must describe an earlier
+    // loss. Reports loaded from the disk lack `isRelayed`, and count as relayed.
     const isMutual = known.get(link.fp)?.isRelayed !== false && hasLostToo(link, own.fingerprint);
     if (isHeardAfter(link) || isMutual) continue;
     const others = losses.get(link.fp);
-    // This node's own time is exact. A much later loss elsewhere means that the member ran on without this
-    // link.
+    // Prefer the time at which this node lost the member, because that time is exact. But if other nodes lost
+    // the member much later, it kept running after this link ended, so their time stays.
     if (others !== undefined && others.knownMs > link.sinceMs + noticedWithinMs) continue;
     const { sinceMs, hasLeft, hasStopped, isTooOld = others?.isTooOld } = link;
     const how = { hasLeft, ...(hasStopped && { hasStopped }), ...(isTooOld && { isTooOld }) };
@@ -102,9 +110,11 @@ export function lossesOf(
 }
 
 /**
- * Whether a report that came at this time ends the loss. A forgotten loss ends with any later report, because
- * its reporter has restarted and will never withdraw the loss. A refused join also ends with any later
- * report, because no earlier report can be in transit.
+ * Whether a member's report that arrived at `heardMs` proves that the member ran after it was lost. Normally
+ * the report must arrive more than `travelMsMax` after the loss, because it may have been in transit.
+ *
+ * If the loss is marked `isForgotten`, any later report is enough, because the loss's reporter has restarted
+ * and will never withdraw it. The same holds after a refused join, where no earlier report can be in transit.
  */
 function outlives(heardMs: number, { sinceMs, isForgotten }: LostLink): boolean {
   return heardMs > sinceMs + (isForgotten ? 0 : travelMsMax);
@@ -131,9 +141,12 @@ export function markReported(lost: readonly LostLink[], reported: Report['lost']
 
 // g[impl report.lost-in-turn]
 /**
- * Returns the losses to remember when `report` replaces an earlier report of its author. Each is remembered
- * until the lost member reports. A report with room left names all losses of its author's process, but a
- * restarted hub may have forgotten earlier ones. Members without any report are not remembered, which bounds
+ * Returns the earlier losses that the leader must remember when `report` replaces its author's previous
+ * report.
+ *
+ * A report that is not full lists all losses that its author knows. So earlier losses are remembered only if
+ * the new report is full, or if the author has restarted and may have forgotten them. Each is remembered
+ * until the lost member reports again. Losses of members that have never reported are dropped, which bounds
  * the list.
  */
 export function earlierLosses(

@@ -1,6 +1,6 @@
 /**
- * Which neighbour is nearer to the leader. These functions only read the facts of the relay, so all three of
- * its parts use them.
+ * Decides which neighbour is nearer to the leader. These functions only read `RelayFacts`, so pacing, routing
+ * and the loss evidence can all use them.
  */
 import { leaderLinksMin } from '../dialling/dial-limits.ts';
 import { isListed } from '../payload/member-list.ts';
@@ -12,10 +12,14 @@ export type Holdings = readonly { readonly linkId: string; readonly theirs: Vers
 
 // g[impl report.rank] g[impl report.around]
 /**
- * Chooses the link that takes reports towards the leader. Its peer must have got the leader's newest report
- * with a lower rank than this node, or with the same rank and a lower fingerprint. That order falls with
- * every hop, so the route has no loops and ends at the leader. Peers with the newest version are preferred,
- * because a peer that vanished keeps its link until the idle time-out, but announces nothing.
+ * Chooses the link over which this node sends reports towards the leader.
+ *
+ * The peer must have the leader's newest report, and a lower rank (hop count from the leader) than this node.
+ * If the ranks are equal, it must have a lower fingerprint. Every hop therefore makes progress, so the route
+ * has no loops and ends at the leader.
+ *
+ * Peers that have announced the newest version are preferred. A peer that has vanished keeps its link until
+ * the idle time-out, but it announces no more versions.
  */
 export function nextHopOf(facts: RelayFacts, holdings: Holdings = []): RelayLink | undefined {
   const { membership, rank, fingerprint } = facts;
@@ -29,12 +33,18 @@ export function nextHopOf(facts: RelayFacts, holdings: Holdings = []): RelayLink
   return nearestOf(nearer.filter(isCurrent)) ?? nearestOf(nearer);
 }
 
-/** The link with the leader, which may be younger than the report that gave this node its rank. */
+/**
+ * Returns this node's direct link to the leader, if any. The link may have opened after this node's rank was
+ * set, so the rank can be above 1 even when there is such a link.
+ */
 export function leaderLinkOf({ membership, links }: RelayFacts): RelayLink | undefined {
   return links.find((link) => link.fingerprint === membership?.leaderFingerprint);
 }
 
-/** Neighbours that have the leader's newest report, and so know their rank. */
+/**
+ * Returns the links to members that have the leader's newest report. Only those neighbours know their current
+ * rank, which is their hop count from the leader.
+ */
 export function informedLinks(facts: RelayFacts): readonly RelayLink[] {
   const count = countOf(facts, facts.membership?.leaderFingerprint ?? '');
   return facts.links.filter((one) => one.leaderCount === count && isOfMember(facts, one));
@@ -49,14 +59,14 @@ export function isOfMember({ membership }: RelayFacts, link: RelayLink): boolean
   return membership !== null && isListed(membership.members, link.fingerprint);
 }
 
-/** The count of an author's newest known report; -1 without a report. */
+/** Returns the serial number (`count`) of an author's newest known report, or -1 if none is known. */
 export function countOf({ known }: RelayFacts, author: string): number {
   return known.get(author)?.report.count ?? -1;
 }
 
 /**
- * Estimates the rank of most members in a grove of this size, assuming that the leader has 24 links and each
- * member passes on to five more.
+ * Estimates how many hops from the leader most members are in a grove of this size. It assumes that the
+ * leader has 24 links, and that each member reaches five further members.
  */
 export function ranksOf({ membership }: RelayFacts): number {
   const others = Math.max(1, (membership?.members.length ?? 0) - 1);

@@ -1,4 +1,7 @@
-/** What the three parts of the relay of reports have in common. `report-relay.ts` puts them together. */
+/**
+ * The types and the base class that the three parts of the report relay share: pacing, routing and the loss
+ * evidence. `report-relay.ts` puts the parts together.
+ */
 
 import type { Report, ReportsMessage, VersionId, Writable } from '../types.ts';
 import type { ByFingerprint } from './by-fingerprint.ts';
@@ -16,8 +19,8 @@ export interface RelayMembership {
 }
 
 /**
- * The facts that every part reads, and other actors too. Routing writes `links` and `rank`; the evidence
- * writes `known` and `lost`.
+ * The state that all parts of the relay may read, as may other actors. Only `Routing` writes `links` and
+ * `rank`, and only `Evidence` writes `known` and `lost`.
  */
 export interface RelayFacts {
   readonly fingerprint: string;
@@ -31,7 +34,8 @@ export interface RelayFacts {
   readonly rank: number | null;
   readonly known: ByFingerprint<KnownReport>;
   /**
-   * Members whose last link ended and did not come back, the latest last. Each member is listed once at most.
+   * The members to which this node has lost its last link and has not linked again, with the most recent loss
+   * last. Each member is listed at most once.
    */
   readonly lost: readonly LostLink[];
 }
@@ -39,37 +43,47 @@ export interface RelayFacts {
 export interface RelayLink {
   readonly linkId: string;
   readonly fingerprint: string;
-  /** Identifies the peer's process, in the form in which a report names its upstream. */
+  /**
+   * Identifies the peer's process by the start of its fingerprint and its boot number. A report names its
+   * upstream neighbour in the same form.
+   */
   readonly process?: Upstream;
-  /** When the peer was lost, if this link has ended such a loss. */
+  /** If the peer counted as lost until this link opened, the time at which it was lost. */
   readonly lostMs?: number;
-  /** The count of the last report of the leader that the peer had. `rank` is the peer's rank at that time. */
+  /**
+   * The serial number (`count`) of the newest leader's report that the peer is known to have. `rank` is the
+   * peer's hop count from the leader when it had that report.
+   */
   readonly leaderCount: number;
   readonly rank: number;
-  /** Number of the last batch that was handed on over this link. */
+  /** The number of the last batch of reports that this node sent over this link. */
   readonly batches: number;
-  /** The number of the last batch that came over this link, until this node has confirmed it. */
+  /**
+   * The number of the last batch of reports that came over this link. It is null once this node has confirmed
+   * that batch.
+   */
   readonly unconfirmed: number | null;
   /**
-   * The peer did not confirm a batch in time. It gets no reports until it does, or sends a newer report of
-   * the leader.
+   * The peer did not confirm a batch in time. It is sent no more reports until it confirms a batch, or
+   * forwards a newer report of the leader.
    */
   readonly isSilent: boolean;
   /**
-   * The count of the leader's report that was the newest when this node last asked for a newer one over this
-   * link.
+   * Set when this node has asked over this link for a newer report of the leader. It is the `count` of the
+   * leader's report that this node had then, so that it asks only once for each report.
    */
   readonly askedCount?: number;
 }
 
 /**
- * The newest report of a member. All times of the relay are by the monotonic clock, which no operator sets.
+ * The newest report of a member. All times in the relay are by the monotonic clock, so they do not jump when
+ * an operator sets the wall clock.
  */
 export interface KnownReport extends ReportHistory, Pick<HeardReport, 'heardMs' | 'isRelayed'> {
   readonly report: Report;
   /**
-   * The neighbour that brought a relayed report. It stands in for the upstream if the report was made without
-   * a link, and so names none. Only the leader keeps this.
+   * The neighbour that delivered a relayed report. A report that was made while its author had no link names
+   * no upstream neighbour, and this neighbour is then used instead. Only the leader keeps this.
    */
   readonly deliveredBy?: Upstream;
   /** The author's last processes before the present one, oldest first. Only the leader keeps these. */
@@ -99,8 +113,8 @@ export interface EndedProcess {
 }
 
 /**
- * A report whose signature was verified. `heardMs` is set for an old report that a member hands on to a new
- * leader.
+ * A report whose signature was verified. `heardMs` is set only for an old report that a member forwards to a
+ * new leader, and replaces the time of arrival.
  */
 export interface VerifiedReport {
   readonly fingerprint: string;
@@ -116,10 +130,12 @@ export type Greeting = {
 };
 
 /**
- * A `reports` message after its verification. `reports` are the genuine reports that are newer than the known
- * report of their author, and `repeated` are the authors whose report this node already had. `leaderCount` is
- * the count of the leader's report that the peer has. `recounting` are the authors that lost the count of
- * their reports and have begun again with a lower one.
+ * A `reports` message after its signatures were verified.
+ * - `reports` has the valid reports that are newer than the known report of their author.
+ * - `repeated` has the authors whose report this node already had.
+ * - `leaderCount` is the `count` of the leader's report that the peer has.
+ * - `recounting` has the authors that have lost their report counter, and have begun again with a lower
+ *   `count`.
  */
 export type ReportsVerified = {
   readonly type: 'reports.verified';
@@ -151,8 +167,8 @@ export type RelayOutput =
   | { readonly do: 'wait'; readonly timer: RelayTimer; readonly ms: number };
 
 /**
- * One part of the relay while it handles one event. It can change only its own `State`, its own `Timer`s, and
- * the facts that `Owned` names.
+ * The base class of pacing, routing and the loss evidence. An instance lives for one event. It can change
+ * only its own `State`, its own `Timer`s, and the fields of `RelayFacts` that `Owned` names.
  */
 export abstract class RelayPart<State, Timer extends RelayTimer, Owned extends keyof RelayFacts = never> {
   protected readonly state: Writable<State>;

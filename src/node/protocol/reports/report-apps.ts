@@ -1,12 +1,18 @@
 /**
  * The list of apps in a report.
  *
- * Members are on metered lines, so the list is one short text: `shop:rh::AbCdE,web:uh:17:FgHiJ`. An entry has
- * the app's name, a letter each for its state and its health, further letters for flags, the version that it
- * runs, the digests of its first params, the start of its signed definition's digest, the digests of its
- * other params, its place in the field `windows`, and the version of its last restart. The version is empty
- * when it equals the report's `seq`. A reader ignores further parts and unknown flags, so a new fact about an
- * app is a new part at the end.
+ * Members are on metered lines, so the list is one short text: `shop:rh::AbCdE,web:uh:17:FgHiJ`. Each entry
+ * has these parts, separated by colons:
+ * - the app's name
+ * - one letter for its state, one for its health, and further letters for flags
+ * - the version that it runs, which is empty when it equals the report's `seq`
+ * - the digests of its first three params
+ * - the start of its signed definition's digest
+ * - the digests of its other params
+ * - the position of its maintenance window in the report's field `windows`
+ * - the version of its last restart
+ *
+ * A reader ignores further parts and unknown flags, so a new fact about an app is a new part at the end.
  */
 import { normalisePeerAddresses } from '../dialling/named-address.ts';
 import { memoized } from '../memoized.ts';
@@ -24,7 +30,10 @@ const stateLetters = {
   waiting: 'w',
   running: 'r',
 } as const;
-/** `unchecked`: the app is watched, and no check has passed yet. */
+/**
+ * The letter for each state of health. `unchecked` means that the app has a health check, but no check has
+ * passed yet.
+ */
 const healthLetters = { healthy: 'h', unhealthy: 'u', unchecked: 'c', unwatched: 'n' } as const;
 
 export type ListedState = keyof typeof stateLetters;
@@ -36,11 +45,14 @@ export interface ListedApp {
   readonly health: AppHealth;
   /** The version whose values the app runs; null when it runs none of the grove. */
   readonly seq: number | null;
-  /** The digests of the first three grove params that the app follows, for `listsName`. */
+  /**
+   * The digests of the names of the first three grove params that the app follows. Use `listsName` to look
+   * for a name in them.
+   */
   readonly follows: string;
   /**
-   * The digests of the app's other params, if it follows three or more. Absent if the report had no room for
-   * them.
+   * The digests of the app's params after the first three. Absent if the app follows fewer than three, or if
+   * the report had no room for the digests.
    */
   readonly alsoFollows?: string;
   /** The report had no room for the app's params. */
@@ -55,14 +67,14 @@ export interface ListedApp {
   /** The member knows why the app fails, but its report had no room for the reason. */
   readonly isReasonCut?: true;
   /**
-   * `hasOwnReason` means that the reason begins with Grove's own words. `tellsLeader` means that the
-   * definition lets the leader see a command's output.
+   * `hasOwnReason` means that the sealed reason begins with Grove's own description of the failure.
+   * `tellsLeader` means that the app's definition lets the leader see the failed command's output.
    */
   readonly hasOwnReason?: true;
   readonly tellsLeader?: true;
   /**
-   * `failsChecks` means that one of the last ten health checks has failed. `failedChecks` means that only an
-   * earlier check of the last day has.
+   * `failsChecks` means that one of the last ten health checks has failed. `failedChecks` means that those
+   * ten have passed, but an earlier check within the last day has failed.
    */
   readonly failsChecks?: true;
   readonly failedChecks?: true;
@@ -73,7 +85,10 @@ export interface ListedApp {
   readonly window?: { readonly param: string; readonly opensAt?: string };
   /** A change waits for the window, and the app has no other trouble. */
   readonly awaitsWindow?: true;
-  /** The version under which a restart that the leader requested began, or is still pending. */
+  /**
+   * Set if the leader has requested a restart of the app. It is the version that was in force when the
+   * restart began, or under which the restart is still pending.
+   */
   readonly restartSeq?: number;
   /**
    * The restart that the leader requested has ended with a failed probation, and the app has not recovered
@@ -81,8 +96,8 @@ export interface ListedApp {
    */
   readonly hasRestartFailed?: true;
   /**
-   * A change waits for the window and the last change has failed, so the app accepts a retry but not a
-   * restart.
+   * The app's last change has failed, and the next one waits for the maintenance window. In this state the
+   * app accepts `retry`, but not `restart`.
    */
   readonly isRetryable?: true;
   /** The entry describes the config of the program that embeds the node. */
@@ -100,13 +115,13 @@ export interface ListedApps {
   readonly cutCount: number;
   readonly hostname: string | null;
   /**
-   * Where the member listens, for people to read. Behind NAT these are addresses of its own network, so
-   * nobody dials them.
+   * The addresses at which the member listens. They are only shown to people, and no node dials them, because
+   * behind NAT they belong to the member's private network.
    */
   readonly addresses?: readonly string[];
 }
 
-/** This node's list of apps, with the version of its report. */
+/** This node's list of apps, with the grove version (`seq`) that its report names. */
 export type OwnApps = ListedApps & { readonly seq: number };
 
 /**
@@ -117,8 +132,8 @@ const digestDigits = 12;
 const addressesMax = 2;
 const reasonLetter = 'o';
 /**
- * The letters of an entry's flags. They are written after the letters for state and health, and after
- * `reasonLetter`.
+ * The letter for each flag of an app. In the app's entry, these letters come after those for state and
+ * health, and after `reasonLetter`.
  */
 const flagLetters = {
   hasOwnReason: 'g',
@@ -132,10 +147,14 @@ const flagLetters = {
   isHoldForgotten: 'l',
 } as const;
 const flags = Object.keys(flagLetters) as (keyof typeof flagLetters)[];
-/** The mark that an entry has in place of an empty `alsoFollows`. */
+/**
+ * Written in an app's entry when `alsoFollows` is empty, to tell an app without further params from one whose
+ * further params were left out.
+ */
 const noOthers = '-';
 /**
- * Ends a list whose params are omitted. Without this mark, the entries would read as apps without params.
+ * Appended to the list of apps when the apps' params were left out to save room. Without this mark, a reader
+ * would conclude that the apps follow no params.
  */
 const withoutParams = '~';
 const firstParamsCharacters = 3 * digestCharacters;
@@ -161,8 +180,9 @@ export function hasAllParams({ follows, alsoFollows, areParamsCut }: ListedApp):
 
 // g[impl report.app-list]
 /**
- * Builds the report's fields for the first `count` apps. Even if `params` is `none`, an app in trouble keeps
- * its first params, because an operator will ask for their values.
+ * Builds the report's fields for the first `count` apps. `params` says which of each app's params are listed.
+ * Even with `none`, an app in trouble keeps its first three params, because an operator will want to see
+ * their values.
  */
 export function runsFields(own: OwnApps, count: number, params: 'none' | 'first' | 'all') {
   const windows = [...new Set(own.apps.slice(0, count).flatMap((listed) => windowText(listed) ?? []))];
@@ -237,7 +257,10 @@ function entryOf(listed: ListedApp, reportSeq: number, windows: readonly string[
 
 const attachedStates = attachmentReader('states', (fields) => fields);
 
-/** The fields about the states of apps: those of the attachment `states`, or else the report's own. */
+/**
+ * Returns the object that holds the fields about the states of apps. That is the attachment `states` if the
+ * report has one, and otherwise the report itself.
+ */
 export function stateFieldsOf(report: ReportFields | Pick<ReportFacts, 'seq'>): ReportFields {
   return attachedStates(report) ?? report;
 }
@@ -271,7 +294,8 @@ function readList(fields: ReportFields, seq: number): ListedApps | null {
   }
   return {
     apps: [...apps.values()],
-    // An entry that a newer release wrote in an unknown form counts as cut, like one that had no room.
+    // An entry that this release cannot read, because a newer release wrote it, is counted with the apps that
+    // did not fit into the report.
     cutCount: Math.max(0, typeof runs_cut === 'number' ? runs_cut : 0) + entries.length - apps.size,
     hostname: typeof host === 'string' && hostnamePattern.test(host) ? host : null,
     ...(typeof addr === 'string' && { addresses: normalisePeerAddresses(addr.split(',', addressesMax)) }),

@@ -8,7 +8,8 @@
  *
  * What must always hold:
  * - A chunk is found only by its digest, so the report's signature covers its attachments.
- * - A report is true without its attachments: its own fields then say that they are cut.
+ * - A report is still correct when its attachments are missing, because its own fields say which lists are
+ *   incomplete.
  */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { encodeBase64url } from '../encoding/base64.ts';
@@ -22,8 +23,8 @@ export type ReportFields = JsonObject;
 export type Chunks = { readonly [digest: string]: string };
 
 /**
- * The attachments `states` and `params` each get half of a report's chunks, and `status` gets what they
- * leave.
+ * The size limit of one attachment. The attachments `states` and `params` may each use half of the chunks
+ * that a report can name. The attachment `status` gets the chunks that those two leave unused.
  */
 export const attachmentBytesMax = (reportChunksMax / 2) * chunkCharactersMax;
 const digestBytes = 12;
@@ -81,8 +82,9 @@ export function namedChunks(report: object): readonly string[] {
 }
 
 /**
- * Reads the field `derived`: the digest of the chunk that the leader computes itself, and the mask of the
- * apps that this chunk leaves out (`report-derived.ts`).
+ * Reads the report's field `derived`, which has two parts. The first is the digest of a chunk that is never
+ * sent, because the leader computes it from the apps' definitions. The second is a bit mask of the apps that
+ * this chunk leaves out. See `report-derived.ts`.
  */
 export function derivedField(report: object): readonly [digest: string, mask: string] | null {
   const field: unknown = Reflect.get(report, 'derived');
@@ -92,8 +94,9 @@ export function derivedField(report: object): readonly [digest: string, mask: st
 }
 
 /**
- * Returns the chunks that are sent with this report, each with its digest. A derived chunk is never sent,
- * even if another field names it too, because it may be too long for a line.
+ * Returns the chunks that are sent with this report, each with its digest. The chunk that the leader computes
+ * itself (see `derivedField`) is never sent, even if an attachment names it too, because it may be too long
+ * for one message.
  */
 export function carriedChunks(report: object): readonly (readonly [string, string])[] {
   const [derived] = derivedField(report) ?? [];

@@ -1,13 +1,15 @@
 /**
- * Lets the leader derive the params of a member's signed apps, so that no link has to carry them.
+ * Lets the leader work out which params a member's signed apps follow, so that the member need not send that
+ * list.
  *
- * The leader has published the definitions of these apps. So member and leader each write the same text from
- * them, in the form of the attachment `params`, and the report's field `derived` has only its digest. A mask
- * after the digest names the assigned apps that the text leaves out, such as one that runs an earlier
- * definition. Their params travel like those of local apps.
+ * The leader has published the definitions of these apps. So the member and the leader can each build the
+ * same text from the definitions, in the format of the attachment `params`, and the report's field `derived`
+ * needs only the text's digest. A bit mask after the digest marks the assigned apps that the text leaves out,
+ * such as an app that still runs an earlier definition. The params of those apps are sent in the normal way,
+ * like those of local apps.
  *
- * What must always hold: the leader takes its own text only if the digest agrees. Otherwise these params are
- * unknown.
+ * What must always hold: the leader uses the text that it has built only if its digest equals the reported
+ * one. Otherwise the leader treats these params as unknown.
  */
 import { memoized } from '../memoized.ts';
 import { isName } from '../payload/names.ts';
@@ -74,8 +76,8 @@ export function divideParams(all: FollowedParams, assigned: readonly AssignedPar
 
 // g[impl report.derived]
 /**
- * The chunks that the leader computes itself. They include the empty `params` of a site with only signed
- * apps.
+ * Computes the chunks that the leader can build from the definitions of a member's assigned apps. They
+ * include an empty attachment `params`, which is what a member with only signed apps attaches.
  */
 export function deriveChunks(mask: string, assigned: readonly AssignedParams[]): Chunks {
   const included = ascending(assigned).filter((_, index) => !hasBit(mask, index));
@@ -95,8 +97,8 @@ const unionWith = memoized((one: FollowedParams) =>
 );
 
 /**
- * Returns the attached and the derived params of a report, as far as this node has them. `isWhole` says
- * whether it has all.
+ * Returns the params that a report's apps follow, merged from its attachment and from the chunk that the
+ * leader derives. This node may lack either part, and `isWhole` says whether the result is complete.
  */
 export function paramsOfReport(report: object): {
   readonly params: FollowedParams | null;
@@ -108,8 +110,9 @@ export function paramsOfReport(report: object): {
 }
 
 /**
- * Compresses a list of digests to `MASK:OTHERS`, where the mask marks the derived apps whose params are all
- * in the list. Returns null if there is no such app.
+ * Compresses a list of param digests to the form `MASK:OTHERS`. The mask has one bit for each app in
+ * `derived`, which is set if all params of that app are in the list. `OTHERS` has the remaining digests.
+ * Returns null if no bit would be set.
  */
 export function shortenedList(digests: string, derived: FollowedParams): string | null {
   const [listed, apps] = [digestsIn(digests), digestsByApp(derived)];

@@ -34,9 +34,10 @@ export function readFetchProgress(value: Json | undefined): FetchProgress | null
 
 // g[impl fetch.copies]
 /**
- * Encodes the field `holds`: a digest of the hashes of the sources that the version names, and a bit for each
- * that says whether this node holds it. The field therefore stays valid across versions that name the same
- * sources. Returns undefined if the node holds none.
+ * Encodes the report's field `holds`, which says which of the version's sources (the files of apps) this node
+ * has. The field is a digest of the list of sources, followed by one bit for each source. It names no
+ * version, so it stays valid across versions with the same sources. Returns undefined if the node has none of
+ * them.
  */
 export function holdsField(
   named: readonly string[],

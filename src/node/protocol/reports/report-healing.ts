@@ -1,9 +1,10 @@
 /**
- * The field `healed` of a report: when the member healed its database, and what it lost. It holds names, and
- * no value.
+ * The field `healed` of a report says when the member rebuilt its damaged database, and which data it lost.
+ * The field holds names, but no values.
  *
- * An operator dismisses a loss on the leader, and the next leader has to know that. So the leader's report
- * names the loss in the field `dismissed`, until the member has stored the dismissal and reports it itself.
+ * An operator can dismiss such a loss on the leader, and a later leader must know of the dismissal too. So
+ * the leader's report lists the loss in its field `dismissed`, until the member has stored the dismissal and
+ * includes it in its own reports.
  */
 import { isObject } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
@@ -16,7 +17,10 @@ export type LostPart = { readonly app: string; readonly param?: string };
 export interface Healing {
   /** When the database was healed, by the member's clock, in RFC 3339 UTC. */
   readonly at: string;
-  /** Twelve hex digits that name the loss for `dismiss`. They change when more is lost. */
+  /**
+   * Twelve hex digits that identify the loss in the command `dismiss`. The id changes when the member loses
+   * more data.
+   */
   readonly id: string;
   readonly lost: readonly LostPart[];
   /**
@@ -69,8 +73,8 @@ export function healingOf(report: object): ReportedHealing | null {
 
 // g[impl healing.dismissed]
 /**
- * Whether an operator has dismissed the loss. `noted` is the id of the member's loss that was dismissed on
- * this leader.
+ * Whether an operator has dismissed a member's data loss. Either the member says so itself, or the loss's id
+ * equals `noted`, the id that this leader recorded as dismissed for the member.
  */
 export function isLossDismissed({ id, isDismissed }: Healing, noted: string | undefined): boolean {
   return isDismissed === true || noted === id;

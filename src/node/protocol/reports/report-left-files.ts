@@ -19,8 +19,8 @@ export interface LeftFiles {
 }
 
 /**
- * The names of left files get only this much of a report, because the leader needs the other fields for its
- * decisions.
+ * The most bytes that a report spends on naming files that their definitions have dropped. The rest is kept
+ * for the fields that the leader needs for its decisions.
  */
 const leftBytesMax = 400;
 const pathCharactersMax = 200;
@@ -43,7 +43,10 @@ export function leftFields(files: readonly LeftFile[], bytesMax: number): JsonOb
   return fieldsOf(left);
 }
 
-/** Reads a report's left files, or returns null if it has none. A malformed entry counts as cut. */
+/**
+ * Reads the list of files that a member still has although their definitions have dropped them. Returns null
+ * if the report has no such list. A malformed entry is counted with the files that did not fit.
+ */
 export function readLeftFiles({ left, left_cut: cut }: JsonObject): LeftFiles | null {
   if (!Array.isArray(left)) return null;
   const named = left.flatMap((entry): LeftFile[] => {

@@ -1,13 +1,13 @@
 /**
- * When this node makes its own report.
+ * Decides when this node makes its own report.
  *
  * The leader should learn of a change within seconds, but a flapping app or a burst of publishes must not
- * flood the grove. So a request for a report is debounced, and a rest follows each report. The rest doubles
- * while the reported facts keep changing. After a publish the farthest members report first, so that each
- * nearer member sends one line with all reports from behind it.
+ * flood the grove. So a request for a report is debounced, and each report is followed by a rest, in which no
+ * other report is made. The rest doubles while the reported facts keep changing. After a publish the farthest
+ * members report first, so that each nearer member can forward their reports in one message with its own.
  *
- * What must always hold: while a report is due, the timer `report` runs, or a burst holds the report back for
- * `burstMax` at most.
+ * What must always hold: while a report is due, either the timer `report` is running, or a burst of publishes
+ * is delaying the report, for at most `burstMax`.
  */
 import { backOffMs } from '../back-off.ts';
 import { travelMsMax } from './member-losses.ts';
@@ -16,25 +16,30 @@ import { isLeading, RelayPart } from './relay-part.ts';
 
 export interface PacingState {
   /**
-   * Why a report is due: there is another version, or a reported fact may have changed. Only `publish`
-   * repeats an unchanged report.
+   * Why a report is due. `publish` is used for a new version or a heartbeat, and the report is then sent even
+   * if its content is unchanged. `change` means that a reported fact may have changed, and the report is sent
+   * only if one has.
    */
   readonly due: 'publish' | 'change' | null;
   /** The timer `report` is running, either until the report is made or until the rest after it is over. */
   readonly isPaced: boolean;
   readonly restMs: number;
   /**
-   * `on` means that publishes are following each other closely. `holding` means that a report is also waiting
-   * for them to end.
+   * Whether a burst of publishes is under way. `on` means that publishes are following each other closely.
+   * `holding` means the same, and that a due report is being delayed until the burst ends.
    */
   readonly burst: 'none' | 'on' | 'holding';
-  /** The apps whose results have cut a rest short under this version, with one entry for each time. */
+  /**
+   * The apps that have shortened the rest between two reports since the last new version (see `hurry`). An
+   * app is listed once for each time that it did so.
+   */
   readonly hurriedBy?: readonly string[];
 }
 
 /**
- * How often one app may cut a rest short under one version. A failed first release has four results: the
- * installation, the change, the undo, and the undo's probation.
+ * How often one app may shorten the rest between two reports under one version. Four is enough for a first
+ * release that fails, which has four results to report: the installation, the change, the undo, and the
+ * undo's probation.
  */
 const hurriesPerAppMax = 4;
 const hurriesMax = 32;
@@ -42,11 +47,14 @@ const hurriesMax = 32;
 /** The times that pace a node's own reports, in milliseconds. */
 export const pacingTimes = {
   /**
-   * The delay of a report after a publish. It lets the payload go out first, and gives the apps a moment to
-   * follow.
+   * The delay of a report after a publish. It lets the new version be forwarded first, and gives the apps a
+   * moment to apply it.
    */
   afterPublish: 250,
-  /** A member reports this much after those that are one link farther from the leader. */
+  /**
+   * After a publish, a member reports this much later than the members that are one hop farther from the
+   * leader.
+   */
   perRank: 150,
   /** The delay of a report after any change other than a publish. */
   afterChange: 700,
@@ -62,13 +70,14 @@ export const pacingTimes = {
    */
   pause: 500,
   /**
-   * A burst holds a report back for this long at most, so that it reaches the leader within five seconds even
-   * past a silent neighbour.
+   * The longest time that a burst of publishes may delay a report. It is chosen so that the report reaches
+   * the leader within five seconds, even if one neighbour fails to confirm it and it has to take another
+   * route.
    */
   burstMax: 3_300,
   /**
-   * The delay of a second report after the start. That report proves that the node runs, even after a quick
-   * restart.
+   * The delay of a second report after the node starts. After a quick restart, the first report may arrive
+   * too soon after the loss of the node's links to prove that the node is running. The second one proves it.
    */
   afterStart: travelMsMax + 1_000,
   leaderPulse: 5 * 60_000,
@@ -79,7 +88,10 @@ export const idlePacing: PacingState = { due: null, isPaced: false, restMs: paci
 
 export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' | 'pulse'> {
   // g[impl report.when]
-  /** Asks for a report. A publish cuts a long rest short; any other request waits for the running timer. */
+  /**
+   * Schedules a report. If the timer `report` is already running, the request waits for it. The exception is
+   * a publish during a long rest between reports, which restarts the timer with a short delay.
+   */
   request(why: 'publish' | 'change'): void {
     const { due, isPaced, restMs } = this.state;
     if (this.facts.membership === null) return;
@@ -92,8 +104,9 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
   }
 
   /**
-   * Cuts a long rest short for an app's result, which an operator may be waiting for. The progress of a fetch
-   * makes the rest long. A version allows only a few such cuts, so an app that flaps is paced.
+   * Shortens a long rest between reports when an app's run or probation has ended, because an operator may be
+   * waiting for that result. The rest is often long by then, because the progress of a fetch has caused many
+   * reports. Only a few such shortcuts are allowed for each version, so a flapping app is still rate-limited.
    */
   hurry(app: string): void {
     const { restMs, hurriedBy = [] } = this.state;
@@ -116,7 +129,10 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
     this.#resetRest(this.#shortRest());
   }
 
-  /** Tells the actor to make the report that is due, unless a burst holds it back. Returns whether it did. */
+  /**
+   * Tells the actor to make the report that is due, unless a burst of publishes is delaying it. Returns
+   * whether the actor was told to make a report.
+   */
   makeIfDue(): boolean {
     const { due, burst, restMs } = this.state;
     if (due === null || this.facts.membership === null) this.state.isPaced = false;
@@ -153,7 +169,8 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
   }
 
   /**
-   * Ends a burst, and tells the actor to make the report that was held back. Returns whether there was one.
+   * Ends a burst of publishes. If the burst was delaying a report, tells the actor to make that report now,
+   * and returns true.
    */
   endBurst(): boolean {
     const { burst } = this.state;

@@ -1,6 +1,7 @@
 /**
  * The grove params that a member's apps follow. A report names a param by a digest of five characters. The
- * attachment `params` has them app by app, and changes only with a definition or a mapping.
+ * attachment `params` lists the digests for each app. It changes only when an app's definition changes, or
+ * when an app starts or stops following a param.
  */
 import { encodeBase64url } from '../encoding/base64.ts';
 import { isObject } from '../encoding/strict-json.ts';
@@ -17,17 +18,21 @@ export interface FollowedParams {
   readonly follows: string;
   /** The params that an app with a health check follows. */
   readonly checked: string;
-  /** The params that a required app param follows. */
+  /** The grove params that are mapped to a required param of an app. */
   readonly required: string;
 }
 
-/** The bits of a digit in `uses`. */
+/**
+ * The field `uses` of the attachment `params` has one digit for each param. These bits of the digit say
+ * whether the param is in the lists `checked` and `required`.
+ */
 const useBits = { checked: 1, required: 2 };
 
 // g[impl report.attachments]
 /**
- * Builds the attachment `params`. The lists `follows`, `checked` and `required` would repeat the apps'
- * digests, so the attachment has one digit for each param in their place.
+ * Builds the attachment `params`. Writing out the lists `follows`, `checked` and `required` would repeat the
+ * digests that are already listed for each app. So the attachment has the field `uses` instead, with one
+ * digit for each param that says which lists it is in.
  */
 export function paramsAttachment({ byApp, follows, ...lists }: FollowedParams): ReportFields {
   // Sort the apps by name. A report lists the apps in trouble first, but a failure must not change this
@@ -74,26 +79,34 @@ export function listsDigest(digests: string, digest: string): boolean {
 
 // g[impl trial.patterns]
 /**
- * The entries under which a report may list a follower of this param: its name, and each pattern that matches
- * it, such as `flag-*`. Without a `value`, it counts as a plain param. No pattern matches a signed app.
+ * Returns every entry by which a report can say that its author follows this param: the param's name, and
+ * each pattern that matches the name, such as `flag-*`. Without a `value`, the param is treated as a plain
+ * one, not as a secret. A signed app has only its name, because patterns never match signed apps.
  */
 export function listedForms(name: string, value: Value | undefined): readonly string[] {
   if (value?.kind === 'app') return [name];
   const patterns = Array.from(name, (_letter, index) => `${name.slice(0, index + 1)}*`);
-  // A program's pattern ends after a dash, but the grant that narrows it may end anywhere.
+  // A program's own pattern always ends in `-*`. For secrets, though, the patterns of the secrets that the
+  // program is granted may narrow the pattern, and the narrower one may have its `*` anywhere after a dash.
   return value !== undefined && isSealed(value)
     ? [name, ...patterns.filter((pattern) => pattern.includes('-')).map(patternWithSecrets)]
     : [name, ...patterns.filter((pattern) => pattern.endsWith('-*'))];
 }
 
-/** `listedForms` for a param of a change. One that the change removes has the kind of its last value. */
+/**
+ * Returns `listedForms` for a param that a change touches. If the change removes the param, its value from
+ * before the change decides whether it is plain, a secret or a signed app.
+ */
 export function listedFormsIn(name: string, after: Payload, before = after): readonly string[] {
   return listedForms(name, knownValues(after).get(name) ?? knownValues(before).get(name));
 }
 
 const knownValues = memoized(oneValueByName);
 
-/** Returns the form in which a report lists a pattern whose program also gets the secrets that match it. */
+/**
+ * Returns the form in which a report lists a pattern, such as `flag-*`, if the watching program also receives
+ * the secrets that match the pattern.
+ */
 export function patternWithSecrets(pattern: string): string {
   return `secret:${pattern}`;
 }

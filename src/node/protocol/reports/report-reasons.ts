@@ -1,7 +1,8 @@
 /**
- * Seals the reason of a failure for the leader. Other members forward and store a report, and the output of a
- * command can say more about a site than they should know. The seal names the author and the app, so no
- * member can pass off another's reason as its own.
+ * Encrypts (seals) the reason for an app's failure, so that only the leader can read it. Other members
+ * forward and store the report, and a command's output can reveal more about a site than they should know.
+ * The encryption is bound to the author and the app, so no member can pass off another member's reason as its
+ * own.
  */
 import { openSealed, type Recipient, type Sealing, sealFor } from '../crypto/hpke.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
@@ -11,8 +12,8 @@ import { errorExcerpt, withoutMiddle } from './short-output.ts';
 
 export const reasonBytesMax = 300;
 /**
- * The most lines of output in a reason. Together with the advice and the command's error, they fit on a
- * screen of 24 lines.
+ * The most lines of a command's output that the reason for a failure may have. These lines then fit on a
+ * screen of 24 lines, together with Grove's advice and the error of `seedling-ctl`.
  */
 export const reasonLinesMax = 6;
 
@@ -33,7 +34,10 @@ export interface AppReason {
   readonly own: string;
   /** What the failed command printed. Null unless the definition lets the leader see it. */
   readonly output: string | null;
-  /** What the undo printed, if that has failed too. The leader gets it as the last line of `output`. */
+  /**
+   * What the undo of the change printed, if the undo has failed too. The leader receives it as the last line
+   * of `output`.
+   */
   readonly ofUndo?: string | undefined;
 }
 
@@ -70,8 +74,9 @@ function shortened(line: string): string {
 }
 
 /**
- * Splits a decrypted reason into Grove's words and the command's output. With `tell_leader` and a command
- * that printed nothing, Grove's words stand in for the output.
+ * Splits the decrypted reason for a failure into Grove's own description and the command's output. If the
+ * definition has `tell_leader` but the command printed nothing, the description is also returned as the
+ * output.
  */
 export function readReason(
   text: string,

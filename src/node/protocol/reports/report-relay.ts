@@ -49,8 +49,8 @@ export type RelayEvent =
   /** The peer got no link, because its program is too old. */
   | { readonly type: 'peer.refused'; readonly fingerprint: string; readonly now: number }
   /**
-   * The apps or problems that a report lists may have changed. `resultOf`: the app whose run or probation has
-   * ended.
+   * The apps or problems that this node's report lists may have changed. If the cause is that an app's run or
+   * probation has ended, `resultOf` names that app.
    */
   | { readonly type: 'facts.changed'; readonly resultOf?: string }
   /** The wall clock was stepped: the date of the last report no longer says what this node's clock shows. */
@@ -60,14 +60,15 @@ export type RelayEvent =
   /** This node's own report; null when nothing has changed. */
   | { readonly type: 'report.made'; readonly report: Report | null; readonly now: number }
   /**
-   * The timers of pacing. In this order: the node may report again, a burst of publishes has paused, a burst
-   * has lasted too long, and the heartbeat is due.
+   * The timers of pacing. `report.due` means that the node may report again, `pause.due` that a burst of
+   * publishes has paused, `burst.due` that a burst has lasted too long, and `pulse.due` that it is time for
+   * the heartbeat report.
    */
   | { readonly type: 'report.due' | 'pause.due' | 'burst.due' | 'pulse.due' }
   | { readonly type: 'relay.due'; readonly holdings?: Holdings | undefined }
   /**
-   * The timers of routing and evidence. In this order: look for unconfirmed reports, let the leader flood its
-   * report again, and save the received reports.
+   * The timers of routing and of the loss evidence. `watch.due` looks for unconfirmed batches of reports,
+   * `telling.due` lets the leader flood its report again, and `save.due` saves the received reports.
    */
   | { readonly type: 'watch.due' | 'telling.due' | 'save.due' };
 
@@ -181,26 +182,30 @@ function changeMembership({ state, pacing, routing, evidence }: Turn, membership
 
 function hear({ state, pacing, routing, evidence }: Turn, verified: ReportsVerified): void {
   const { linkId, reports, batch, recounting = [], now } = verified;
-  // Ignore the rank of a node that hands on the leader's report in a batch. That node takes our leader for an
-  // ordinary member, so its rank is the distance to another leader.
+  // A leader's report is flooded, and only members' reports come in batches. So a peer that sends our
+  // leader's report in a batch takes our leader for an ordinary member. Ignore that peer's rank, which is its
+  // distance from a different leader.
   const message = batch === undefined ? verified : { ...verified, leaderCount: null };
   const leader = state.membership?.leaderFingerprint;
   if (leader === undefined) return;
   const known = (author: string) => state.known.get(author)?.report;
   const from = state.links.find((link) => link.linkId === linkId);
-  // The upstream neighbour now reaches the leader through this node. Report again to choose another upstream,
-  // because two members must not vouch for each other.
+  // A batch from this node's own upstream neighbour shows that the neighbour now reaches the leader through
+  // this node. Report again with another upstream, because two members must not each rely on the other to
+  // report their loss.
   if (batch !== undefined && evidence.isUpstream(from)) pacing.request('change');
   routing.hearNumbers(message);
   const taken = batch === undefined ? reports : reports.filter(({ fingerprint }) => fingerprint !== leader);
   const fresh = taken.filter(({ fingerprint, report }) => report.count > (known(fingerprint)?.count ?? -1));
-  // A higher count with an older version is a reminder for an author that lost its count.
+  // A report with a higher count but an older version was made before its author lost its report counter. It
+  // is being sent back to the author as a reminder of the count that it must exceed.
   const reminders = fresh.filter(({ fingerprint, report }) => report.seq < (known(fingerprint)?.seq ?? 0));
   evidence.keep(fresh, now, from);
   routing.remind(linkId, recounting);
   if (batch === undefined) for (const { fingerprint } of reminders) routing.passReminder(fingerprint, linkId);
   const authors = fresh.map(({ fingerprint }) => fingerprint);
-  // This node had lost the count of its reports: it reports again, above the count that others know.
+  // A peer has sent one of this node's own reports with a higher count than this node knows, so this node has
+  // lost its report counter. Report again, with a count above that one.
   if (authors.includes(state.fingerprint)) pacing.request('publish');
   routing.relay(message, authors);
 }

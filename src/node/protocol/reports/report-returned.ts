@@ -1,6 +1,7 @@
 /**
- * The field `returned` of a report: replaced machines whose keys the author has refused. It is no code in
- * `problems`, because nothing is wrong with the author.
+ * The field `returned` of a report lists machines that were replaced and then came back, and whose keys the
+ * author has refused. This is a separate field instead of a code in `problems`, because nothing is wrong with
+ * the author itself.
  */
 import { isCount } from '../encoding/strict-json.ts';
 import type { Json, ReportFacts } from '../types.ts';
@@ -8,8 +9,8 @@ import type { ReportFields } from './report-attachments.ts';
 
 export interface ReturnedMachine {
   /**
-   * The first twelve digits of the replaced machine's fingerprint. `successor` has those of the member that
-   * has its label now.
+   * The first twelve digits of the replaced machine's fingerprint. `successor` has the first twelve digits
+   * for the member that has taken over its label.
    */
   readonly former: string;
   readonly successor: string;

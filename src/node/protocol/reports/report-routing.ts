@@ -7,9 +7,9 @@
  *
  * So only the leader's own report is flooded over every link. Each node counts the links that this report
  * took to arrive, and calls the count its rank. Reports of members go the opposite way: a node hands them to
- * one neighbour of lower rank, in numbered batches. The neighbour confirms a batch when it has a way for the
- * reports in turn. Without a confirmation the batch goes to another neighbour. A node that has no neighbour
- * left asks the leader for a new report, which sets all ranks anew.
+ * one neighbour of lower rank, in numbered batches. The neighbour confirms a batch once it has its own route
+ * to the leader for those reports. Without a confirmation the batch goes to another neighbour. A node that
+ * has no neighbour left asks the leader for a new report, whose flood recomputes all ranks.
  *
  * What must always hold:
  * - Confirmations set the pace. A link carries a bounded amount of unconfirmed reports, so a slow line never
@@ -45,7 +45,7 @@ import { detailsOf, upstreamPrefixOf } from './report-details.ts';
 import { dismissedIn } from './report-healing.ts';
 
 export interface RoutingState {
-  /** Authors whose reports are to be handed on. */
+  /** The authors whose reports are waiting to be forwarded towards the leader. */
   readonly outbox: readonly string[];
   readonly handed: readonly HandedBatch[];
   /** For each author, the link over which its newest report was last handed on. */
@@ -54,18 +54,21 @@ export interface RoutingState {
   readonly isSending: boolean;
   readonly isWatching: boolean;
   /**
-   * The count of the leader's report that was the newest when a neighbour last asked the leader for a newer
-   * one.
+   * Set when a neighbour's request for a newer report of the leader has passed through this node. It is the
+   * `count` of the leader's report that was the newest then, so that only one request is forwarded for each
+   * report.
    */
   readonly askedCount: number;
   /**
-   * Whether this node has raised its rank to use a neighbour that is farther from the leader, since the
-   * leader's last report set the rank.
+   * Whether this node has raised its rank (its hop count from the leader) in order to route through a
+   * neighbour that is farther away. It may do so only once, until the leader's next report sets the rank
+   * again.
    */
   readonly hasSteppedBack: boolean;
   /**
-   * The state of the leader's flooding. After a flood the leader is `resting`. Meanwhile a newer report may
-   * be `pending`, or a member may have `asked` for one. The timer `telling` ends the rest.
+   * On the leader, the state of flooding its own report. After each flood the leader is `resting` until the
+   * timer `telling` fires. During that rest, the state becomes `pending` if the leader has made a newer
+   * report, or `asked` if a member has requested one.
    */
   readonly flood: 'idle' | 'resting' | 'pending' | 'asked';
   /** The leader's report that this node sent last. */
@@ -79,8 +82,8 @@ export interface HandedBatch {
   /** The count of each report in the batch, keyed by its author. */
   readonly counts: { readonly [fingerprint: string]: number };
   /**
-   * How long the batch has waited. `late` means that the time for a confirmation is over, and that the
-   * reports were given to another neighbour.
+   * How long the batch has waited for its confirmation. It is `new` until the timer `watch` next fires, and
+   * then `due`. `late` means that it has timed out, and that its reports were queued for another neighbour.
    */
   readonly age: 'new' | 'due' | 'late';
   /** The size of the batch, including the chunks that the link may have to carry for its reports. */
@@ -98,8 +101,8 @@ export interface HandedBatch {
  */
 const unconfirmedBytesMax = 128 * 1_024;
 /**
- * Each time its unconfirmed batches grow by this many bytes, a link gets one more period of the timer
- * `watch`. A slow line with a backlog is then not taken for a dead one.
+ * For every this many unconfirmed bytes on a link, its time-out grows by one period of the timer `watch`.
+ * This keeps a slow connection with a backlog from being mistaken for a dead one.
  */
 const bytesPerPeriod = 2 * shortLineBytesMax;
 
@@ -109,16 +112,21 @@ export const routingTimes = {
    * The rest between two floods of the leader's report. Each flood sends a line over every link of the grove.
    */
   leaderRest: 60_000,
-  /** The shorter rest before a flood that a member has asked for. */
+  /**
+   * When a member has asked for a new report of the leader, the rest between two floods is shortened to this.
+   */
   answerRest: 1_000,
-  /** Reports wait this long for others to share a line with. */
+  /** A report waits this long before it is forwarded, so that several reports can share one message. */
   relay: 100,
   /**
    * When a batch stays unconfirmed for one to two of these periods, all batches of its link go to another
    * neighbour.
    */
   watch: 600,
-  /** Reports that were handed on in this time before a link ended may be lost. */
+  /**
+   * When a link ends, the reports that were forwarded over it within this time may have been lost, so they
+   * are sent again.
+   */
   resend: 5 * 60_000,
 };
 
@@ -135,7 +143,7 @@ export const idleRouting: RoutingState = {
 };
 
 export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'telling', 'links' | 'rank'> {
-  // Links and members.
+  // The following methods track links and members.
 
   addLink({ linkId, fingerprint, boot }: Greeting, lostMs: number | undefined): RelayLink {
     const link: RelayLink = {
@@ -160,9 +168,12 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.lost-links]
   /**
-   * Withdraws this node's waiting report when its only link comes back, and returns whether it did. That
-   * report still names the hub as lost. If it were the site's last report, the leader would take the hub's
-   * report of the site's death for a broken link between two running members.
+   * Removes this node's own unsent report from the outbox when its only link, to a hub, comes back. Returns
+   * whether it did.
+   *
+   * That report still lists the hub as lost. Suppose that it were sent, and this node then died before its
+   * next report. The hub would report this node as lost, and the leader would see two members that have lost
+   * each other. It would conclude that only their link broke, and that both are running.
    */
   withdrawOwn(regainedPeer: string): boolean {
     const { fingerprint, membership, links } = this.facts;
@@ -181,8 +192,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.resend]
   /**
-   * Queues again the reports that were recently handed on over a link that has ended. Even confirmed ones may
-   * have been lost with the peer's process, also if a link to its next process has replaced this link.
+   * When a link has ended, queues the reports that were recently forwarded over it again. This includes
+   * confirmed reports, because the peer's process may have died before it forwarded them. That is possible
+   * even if the peer's next process has already opened a new link.
    */
   resend({ linkId, fingerprint }: RelayLink, lostMs: number | null): void {
     const { known, membership } = this.facts;
@@ -203,11 +215,11 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     this.facts.links = links.map((link) => ({ ...link, leaderCount: 0, rank: 0 }));
     const direct = links.find(({ fingerprint }) => fingerprint === membership?.leaderFingerprint);
     this.facts.rank = isLeading(this.facts) ? 0 : direct === undefined ? null : 1;
-    // If this node is the new leader, its waiting reports have reached their goal. It empties its outbox,
-    // because it has no next hop, and would confirm no batch while reports wait.
+    // If this node is the new leader, its waiting reports have reached their destination, so it empties its
+    // outbox. A leader has no next hop, and a node whose reports wait for a next hop confirms no batches.
     if (isLeading(this.facts)) Object.assign(this.state, { outbox: [], handed: [] });
-    // Flood the new leader's report now, because its only report may have arrived before the payload of its
-    // first term.
+    // Flood the new leader's report now. That report may have arrived before the version that made its author
+    // the leader, in which case it was not flooded then.
     if (direct !== undefined) this.#flood(direct.linkId);
   }
 
@@ -234,7 +246,7 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     Object.assign(this.state, { outbox: [], handed: [], ways: idleRouting.ways });
   }
 
-  // What a neighbour sends.
+  // The following methods handle what a neighbour sends.
 
   /**
    * Handles the numeric fields of a message: the sender's rank, its batch number, a confirmation, and a
@@ -256,8 +268,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
    */
   relay({ linkId, rank, leaderCount, batch, repeated }: ReportsVerified, fresh: readonly string[]): void {
     const leader = this.facts.membership?.leaderFingerprint ?? '';
-    // A restarted node has the leader's report from its disk but no rank, so even a known report sets its
-    // rank.
+    // A node normally takes its rank only from a new report of the leader. But a restarted node has loaded
+    // the leader's report from its disk and has no rank, so it also takes the rank from a report that it
+    // already knows.
     const setsRank = fresh.includes(leader) || (leaderCount !== null && this.facts.rank === null);
     if (setsRank && !isLeading(this.facts)) {
       this.facts.rank = rank + 1;
@@ -276,9 +289,10 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.reminder]
   /**
-   * Sends the newest known reports back towards authors that have lost their count, because no node accepts a
-   * report with a lower count. The leader needs no reminder, since every member that opens a link sends the
-   * leader its own newest report.
+   * Reminds authors that have lost their report counter, by sending their newest known reports back over this
+   * link. They must continue above that count, because no node accepts a report with a lower one. The leader
+   * needs no reminder, because every member that opens a link to it sends it the leader's newest report
+   * anyway.
    */
   remind(linkId: string, authors: readonly string[]): void {
     const members = authors.filter((author) => author !== this.facts.membership?.leaderFingerprint);
@@ -287,8 +301,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   }
 
   /**
-   * Passes a reminder on to its author. Without a link to the author it goes to every neighbour, because one
-   * of them handed on the author's last report.
+   * Forwards an old report back to its author, which has lost its report counter and learns the count from
+   * it. If this node has no link to the author, the report goes to every other neighbour, because one of them
+   * forwarded the author's last report.
    */
   passReminder(author: string, from: string): void {
     const others = this.facts.links.filter(({ linkId }) => linkId !== from);
@@ -296,12 +311,13 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     for (const { linkId } of direct.length > 0 ? direct : others) this.remind(linkId, [author]);
   }
 
-  // The leader's report, flooded over every link.
+  // The following methods flood the leader's report over every link.
 
   // g[impl terms.key-place] g[impl healing.dismissed]
   /**
-   * Sends this node's own report. A member queues it for the next hop. The leader floods it, but waits for
-   * the rest between floods to end unless the report is urgent.
+   * Sends this node's own report. A member queues it for the next hop. The leader floods it over all links,
+   * but if its last flood was recent, a report that is not urgent waits until the rest between floods is
+   * over.
    */
   sendOwn(report: Report): void {
     const { flood, flooded } = this.state;
@@ -330,8 +346,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   }
 
   #floodOver({ linkId }: RelayLink): void {
-    // The leader sends the report that it flooded last. A newer one, even on a single new link, would be
-    // relayed over every link of the grove.
+    // Over a new link, the leader sends the report that it flooded last, even if it has made a newer one
+    // since. The peer would forward a newer report, which would start a flood over every link of the grove.
     const report = (isLeading(this.facts) ? this.state.flooded : null) ?? this.#leaderReport?.report;
     if (report === undefined || this.facts.rank === null) return;
     this.state.flooded = report;
@@ -341,11 +357,11 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   // g[impl report.way-lost]
   /**
    * Asks the leader for a newer report when no neighbour has a lower rank. That report travels over working
-   * links, and sets the ranks anew.
+   * links, and so recomputes the ranks.
    *
-   * A question can be lost on a dead link, or reach a hub before that hub has a link with the leader. So each
-   * link carries it once, including links that open later. Otherwise the reports would wait for minutes, and
-   * their authors would count as off although they run.
+   * The request can be lost on a dead link, or reach a hub before that hub has a link with the leader. So it
+   * is sent once over every link, including links that open later. Otherwise the reports would wait for
+   * minutes, and their authors would count as off although they run.
    */
   #ask(over: readonly RelayLink[]): void {
     const asks = this.#leaderReport?.report.count;
@@ -359,7 +375,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     const { askedCount, flooded, flood } = this.state;
     const newest = this.#leaderReport;
     if (!isLeading(this.facts)) {
-      // Each node passes on one question for each report of the leader.
+      // A member forwards a request for a newer report of the leader only if it refers to the newest one, and
+      // only once.
       if (count !== newest?.report.count || count === askedCount) return;
       this.state.askedCount = count;
       this.#ask(this.facts.links.filter((link) => link.linkId !== linkId));
@@ -373,7 +390,7 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     return this.facts.known.get(this.facts.membership?.leaderFingerprint ?? '');
   }
 
-  // The members' reports, handed on in batches.
+  // The following methods forward the members' reports in batches.
 
   #queue(authors: readonly string[]): void {
     if (isLeading(this.facts) || authors.length === 0) return;
@@ -427,8 +444,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     let [taken, lines] = [0, 0];
     const chunks = new Set<string>();
     do {
-      // A full link whose batches are all late is sent an empty batch. Its peer may have lost the numbers of
-      // the earlier ones, and would otherwise never confirm them.
+      // If the link has reached its limit of unconfirmed bytes and all its batches have timed out, send an
+      // empty batch. The peer may have lost the numbers of the earlier batches, and confirming the empty one
+      // confirms them all.
       const authors = room > 0 ? outbox.slice(taken, taken + reportsEntriesMax) : [];
       const entries = fillLine(authors.map((author) => this.facts.known.get(author)?.report));
       taken += entries.length;
@@ -468,7 +486,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     if (underWay.length > 0) this.#keepWatch();
     const late = ofLink.filter(({ age }) => age === 'late');
     if (late.length === 0) return;
-    // The late reports were also queued for another neighbour, which is no longer necessary.
+    // When these batches timed out, their reports were queued for another neighbour. This link works after
+    // all, so take them out of the queue again.
     const isIn = (batches: readonly HandedBatch[], author: string, count: number) =>
       batches.some(({ counts }) => counts[author] === count);
     this.state.outbox = this.state.outbox.filter(
@@ -480,8 +499,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   }
 
   /**
-   * Removes reports that have come back to this node from the batches that it sent. The neighbour's
-   * confirmation of those batches may only mean that it returned the reports.
+   * When reports that this node has forwarded come back to it, removes them from its unconfirmed batches. The
+   * neighbour may confirm those batches only because it has returned the reports, so its confirmation must
+   * not count as their delivery.
    */
   #takeBack(authors: readonly string[]): void {
     const back = new Set(authors);
@@ -502,15 +522,18 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     this.state.isWatching = true;
   }
 
-  /** Reports that a neighbour did not confirm in time go to the next one. */
+  /**
+   * Finds the batches that a neighbour has not confirmed in time, and queues their reports for another
+   * neighbour.
+   */
   watch(): void {
     this.state.isWatching = false;
     const { handed, outbox } = this.state;
     const isOverdue = ({ age, periods, linkId }: HandedBatch) =>
       age === 'due' && periods > Math.floor(bytesOf(this.#handedOver(linkId)) / bytesPerPeriod);
     const silent = new Set(handed.filter(isOverdue).map(({ linkId }) => linkId));
-    // Younger batches on a silent link are due as well: their reports may have replaced those of the overdue
-    // batch.
+    // When one batch of a link times out, requeue the link's later batches too, because they may hold newer
+    // reports that have replaced those of the overdue batch.
     const due = handed.filter(({ linkId, age }) => silent.has(linkId) && age !== 'late');
     const nextAge = ({ age, linkId }: HandedBatch) =>
       age !== 'late' && !silent.has(linkId) ? 'due' : 'late';
@@ -534,12 +557,12 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   // g[impl report.step-back]
   /**
    * Raises this node's rank when no neighbour is nearer to the leader. The new rank is one above that of the
-   * nearest neighbour which has the leader's newest report. Neighbours that handed reports to this node learn
-   * the new rank before reports come back to them.
+   * nearest neighbour which has the leader's newest report. The new rank is sent to all neighbours at once,
+   * so that they know it before this node returns any of their reports.
    *
-   * A node steps back only once for each report of the leader. While the leader is off, the neighbours step
-   * back too, and each further step would send all waiting reports to and fro again. A node that loses a
-   * second route asks the leader for a new report instead.
+   * A node does this only once for each report of the leader. While the leader is off, the neighbours raise
+   * their ranks too, and each further raise would send all waiting reports back and forth again. A node that
+   * loses a second route asks the leader for a new report instead.
    */
   #stepBack(): RelayLink | undefined {
     if (this.facts.rank === null || isLeading(this.facts) || this.state.hasSteppedBack) return undefined;
@@ -563,8 +586,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 }
 
 /**
- * Whether the leader's report must be flooded immediately: a successor must learn of a moved recovery key or
- * a dismissed loss.
+ * Whether the leader's report must be flooded immediately. That is so when the recovery key has moved, or
+ * when an operator has dismissed a member's data loss, because the next leader must know both.
  */
 function isUrgent(report: Report, earlier: Report): boolean {
   const keyPlaceOf = (one: Report) => JSON.stringify(detailsOf(one).recoveryKey);

@@ -1,7 +1,7 @@
 /**
- * What a report says of its site only for people to read: the machine, and the hand edits that were repaired.
- * Both are short lists, because members are on metered lines. The leader's own report has neither, because it
- * goes over every link every few minutes.
+ * The parts of a report that are only shown to people: facts about the machine, and the files that were
+ * repaired after an edit by hand. Both are encoded as short arrays, because members are on metered lines. The
+ * leader's own report has neither, because it is sent over every link every few minutes.
  */
 import { isCount } from '../encoding/strict-json.ts';
 import { isName } from '../payload/names.ts';

@@ -1,8 +1,10 @@
 /**
- * The status lines of a member's apps: what their passing health checks print after `status: `. They are a
- * command's output, so they are sealed for the leader like the reason of a failure. All lines of a member
- * share one seal, because a seal is as long as a typical line. The seal is the attachment `status`, so a link
- * carries it again only when a line has changed.
+ * The status lines of a member's apps. A status line is the text that a passing health check prints after
+ * `status: `.
+ *
+ * The lines are a command's output, so they are encrypted for the leader, like the reason for a failure. All
+ * lines of a member are encrypted together, because each encryption adds about as many bytes as a typical
+ * line has. The result is the attachment `status`, so a link carries it again only when a line has changed.
  */
 import { openSealed, type Recipient, type Sealing, sealFor } from '../crypto/hpke.ts';
 import { utf8Bytes, utf8Length } from '../encoding/bytes.ts';

@@ -1,7 +1,8 @@
 /**
- * The report that each member sends about itself: its version, the state of its apps, its problems, and
- * members it lost. The author signs the report, so any member may forward it. Every member can read it, so it
- * holds codes, numbers and the names of `report-details.ts`, but no values or addresses.
+ * The report that each member sends about itself: its version, the state of its apps, its problems, and the
+ * members to which it has lost its links. The author signs the report, so any member may forward it. Every
+ * member can read it, so it holds codes, numbers and the names that `report-details.ts` describes, but no
+ * values or addresses.
  */
 
 import { isPublicKey } from '../crypto/keys.ts';
@@ -70,7 +71,10 @@ export function readReport(value: Json): Report | null {
   return utf8Length(reportText(report)) <= reportBytesMax ? report : null;
 }
 
-/** The report as JSON. It is printed once, to be measured, handed on and stored. */
+/**
+ * Returns the report as JSON. The text is cached, because it is needed to measure, to forward and to store
+ * the report.
+ */
 export const reportText = memoized((report: Report) => JSON.stringify(report));
 
 function isCode(value: Json): boolean {

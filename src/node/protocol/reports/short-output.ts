@@ -2,9 +2,9 @@
  * Shortens what a program has printed, and keeps its error.
  *
  * The end of an output is seldom the error: Node, Ruby, PHP and Java print the stack after it, and systemd
- * starts a dying service again and again. So the most useful lines are chosen, and keep their order. The
- * patterns only rank lines, so an unknown kind of output keeps its end. The caller must hide secrets first,
- * because a cut may split one.
+ * starts a dying service again and again. So this file picks the most useful lines, and keeps them in their
+ * order. Its patterns only decide which lines are preferred, so an output that matches no pattern is simply
+ * cut to its last lines. The caller must hide secrets first, because a cut may split one.
  */
 import { utf8Bytes } from '../encoding/bytes.ts';
 
@@ -59,7 +59,10 @@ interface Line {
 }
 
 // g[impl report.short-output]
-/** Shortens an output for a log. Stack frames and repeated lines stay as far as there is room. */
+/**
+ * Shortens a program's output for a log. Stack frames and repeated lines are kept if there is room after the
+ * more useful lines.
+ */
 export function shortOutput(output: string, bytesMax: number): string {
   if (utf8Bytes(output).length <= bytesMax) return output;
   const lines = linesOf(output);
@@ -106,8 +109,12 @@ function linesOf(output: string): readonly Line[] {
 }
 
 /**
- * Chooses the lines that fit, in this order of priority: the last of the surest errors, the last line, the
- * line that may continue that error, the other errors, and then the remaining lines from the end.
+ * Chooses the lines that fit, in this order of priority:
+ * - the line that is most certainly an error, or the last such line if there are several
+ * - the last line of the output
+ * - the line after that error, which may continue it
+ * - the other errors
+ * - the remaining lines, from the end backwards
  */
 function choose(lines: readonly Line[], bytesMax: number, linesMax: number): string {
   const backwards = lines.toReversed();
@@ -119,7 +126,7 @@ function choose(lines: readonly Line[], bytesMax: number, linesMax: number): str
   let room = bytesMax + 1;
   for (const line of new Set([error, last, following, ...errors, ...telling, ...backwards])) {
     if (line === undefined) continue;
-    // A long error leaves room for the last line, which may be the real one.
+    // When the chosen error line is long, leave room for the output's last line, which may be the real error.
     const spared = line === error && line !== last ? utf8Bytes(`${last?.text}\n`).length : 0;
     const share = room - 1 - Math.min(spared, Math.floor(bytesMax / 4));
     const fits = utf8Bytes(line.text).length <= share;

@@ -20,24 +20,27 @@ interface TroubleMeaning {
   /** The app has failed, or has refused what it was given. Any other trouble only delays it. */
   readonly isFailure?: true;
   /**
-   * The member has refused the definition. A wait prints that at once, so that the operator can remove the
-   * cause.
+   * The member has refused the app's definition. A command with `--wait` prints the refusal at once, so that
+   * the operator can remove its cause.
    */
   readonly isRefusal?: true;
   /** Every successful change passes through this state. */
   readonly isRoutine?: true;
   /**
-   * The change has not begun, so a trial counts neither time nor setbacks. If the wait lasts too long, the
-   * member reports another code.
+   * The app has not begun the change yet, so a trial does not count this time, and counts no setbacks. If the
+   * app waits too long, the member reports a different code.
    */
   readonly isBeforeChange?: true;
-  /** An app has this trouble only after its last change has passed, unless another trouble says otherwise. */
+  /**
+   * This trouble arises only after the app's last change has succeeded. So it shows that the change
+   * succeeded, unless another trouble of the app says otherwise.
+   */
   readonly isAfterChange?: true;
   /** The app runs nothing yet, so a trial learns nothing from it. */
   readonly isIdle?: true;
   /**
-   * The kinds of wait for which this trouble is the member's final answer. Those waits end at once, even
-   * before an explicit `--timeout`.
+   * The kinds of command that stop waiting for the member as soon as it reports this trouble. They stop even
+   * if an explicit `--timeout` has not run out.
    */
   readonly ends?: readonly WaitKind[];
   /**
@@ -45,7 +48,10 @@ interface TroubleMeaning {
    * `unaffected` means that the trouble holds back only the grove's changes.
    */
   readonly restart?: 'skipped' | 'unaffected';
-  /** The narrowest command of the leader that ends the trouble, once its cause is gone. */
+  /**
+   * The least disruptive command that an operator can run on the leader to end the trouble, once its cause is
+   * gone.
+   */
   readonly remedy?: 'retry' | 'restart';
 }
 
@@ -66,7 +72,8 @@ const troubleTable = {
   'app-failing':          { outcome: 'busy',  isFailure: true, restart: 'skipped', remedy: 'retry', ends: ['restart'] },
   'install-failed':       { outcome: 'busy',  isFailure: true, restart: 'skipped', remedy: 'retry' },
   'definition-refused':   { outcome: 'busy',  isFailure: true, isRefusal: true,    remedy: 'retry' },
-  // A refused signed definition is offered again by itself.
+  // These refusals need no `remedy`, because the member automatically offers a refused signed definition to
+  // its helper again.
   'app-refused':          { outcome: 'busy',  isFailure: true, isRefusal: true },
   'app-no-signers':       { outcome: 'busy',  isFailure: true, isRefusal: true },
   'app-untrusted-key':    { outcome: 'busy',  isFailure: true, isRefusal: true },
@@ -100,7 +107,7 @@ export function isBeforeChange(trouble: { readonly code: string } | undefined): 
   return trouble !== undefined && meaningOf(trouble).isBeforeChange === true;
 }
 
-/** Nothing has failed, and yet the app takes no change until an operator acts. */
+/** Whether the trouble is no failure, but still keeps the app from taking changes until an operator acts. */
 export function awaitsOperator(trouble: { readonly code: string }): boolean {
   const { outcome, isFailure } = meaningOf(trouble);
   return outcome === 'stuck' && !isFailure;

@@ -1,6 +1,6 @@
 /**
- * Tells a slow line from a silent peer: a node that waits for a payload goes on waiting while its bytes
- * arrive.
+ * The limits that distinguish a slow connection from a silent peer. A node that has requested a payload keeps
+ * waiting for it as long as bytes arrive fast enough.
  */
 import { highestLimits, lineBytesMax } from '../limits.ts';
 
@@ -10,25 +10,28 @@ import { highestLimits, lineBytesMax } from '../limits.ts';
  */
 export const arrivalBytesPerSecondMin = 500;
 /**
- * A payload counts as arriving once this many bytes have come. They fit into the packet that carries the
- * greeting.
+ * A payload counts as arriving once this many of its bytes have come. That amount is small enough to fit into
+ * the same packet as the peer's first hello.
  */
 export const arrivalStartBytes = 500;
 /**
- * A member asks another peer when a payload has stalled for this long. The time is generous, because full
- * queues and lost packets stop a slow line for seconds.
+ * When a payload has stalled for this long, a member requests it from another peer. The time is generous,
+ * because full queues and lost packets can stop a slow connection for seconds.
  */
 export const arrivalSilenceMsMax = 7_000;
 /** Interval at which the received bytes are counted. */
 export const arrivalLookMs = 1_000;
-/** Room for a payload and the lines before it. A peer that sends more is not sending the payload. */
+/**
+ * The most bytes that a node receives from a peer while it waits for a payload. That is enough for the
+ * payload and the messages before it, so a peer that sends more is not sending the payload.
+ */
 export const arrivalBytesMax = 2 * lineBytesMax;
 /** The longest wait for one peer, which is the time that `arrivalBytesMax` takes at the lowest rate. */
 export const arrivalMsMax = Math.ceil(arrivalBytesMax / arrivalBytesPerSecondMin) * 1_000;
 
 /**
- * Time for the longest line of the highest capacity at the least rate. Used where the line's length is
- * unknown.
+ * The time that the longest message takes to arrive at the lowest accepted rate, in a grove with the highest
+ * size limit. It is used where the message's length is unknown.
  */
 export const longestArrivalMs = Math.ceil(highestLimits.lineBytesMax / arrivalBytesPerSecondMin) * 1_000;
 

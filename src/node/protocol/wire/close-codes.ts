@@ -22,7 +22,10 @@ export function closeCodeName(code: number): string {
   return names.get(code) ?? `code ${code}`;
 }
 
-/** The reason that goes with `revoked`: the number of the payload that removed the peer. */
+/**
+ * Returns the reason text for the close code `revoked`. It has the number of the payload that removed the
+ * peer.
+ */
 export function revokedReason(seq: number): string {
   return `seq=${seq}`;
 }
@@ -37,13 +40,13 @@ export function parseRevokedReason(reason: string): number | null {
 }
 
 /**
- * The reason that goes with `ok` when a member leaves its grove. The peer compares this text, so it never
- * changes.
+ * The reason text for the close code `ok` when a member leaves its grove. The peer recognises a departure by
+ * this exact text, so it must never change.
  */
 export const leavingReason = 'this node leaves the grove';
 
 /**
- * The reason that goes with `ok` when a link has reached its limit of age or bytes, and the node that dialled
- * it replaces it.
+ * The reason text for the close code `ok` when a link has reached its limit of age or bytes, and the node
+ * that dialled it replaces it with a new link.
  */
 export const renewReason = 'renew';

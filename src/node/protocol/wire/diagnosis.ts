@@ -2,9 +2,10 @@
  * The messages by which the leader gets the output of an app's `diagnose` command from one member.
  *
  * The member may be behind hubs, which must not read the output, forge it, or have the command run. So four
- * signed messages go along a route that the leader names: `open` to the member, its `challenge` back, `run`
- * with that challenge, and the sealed `answer`. The challenge makes a replayed request useless without any
- * clock or stored state, and shows quickly whether the member is there.
+ * signed messages travel along a route that the leader chooses. The leader sends `open`, the member replies
+ * with a `challenge`, the leader sends `run` with that challenge, and the member returns the encrypted
+ * `answer`. The challenge prevents replay without a clock or stored state. It also shows quickly whether the
+ * member can be reached.
  */
 
 import { openSealed, type Recipient, type Sealing, sealFor } from '../crypto/hpke.ts';
@@ -40,20 +41,20 @@ const challengeCharactersMax = 64;
 export const diagnoseTimeoutMsMax = 60_000;
 
 /**
- * A request with this name in place of an app's asks about the node itself. It has the form of an app's name,
- * which the message requires.
+ * A diagnosis request with this name instead of an app's name asks about the node itself. The name looks like
+ * that of an app, because the message accepts no other form.
  */
 export const nodeItself = 'grove-diagnosis-of-the-node-itself';
 
 /**
- * A request with this name in place of an app's asks only for the challenge, which proves that the member
- * runs and follows this leader.
+ * A diagnosis request with this name instead of an app's name is a ping. It asks only for the member's
+ * challenge, which proves that the member is running and accepts this node as its leader.
  */
 export const signOfLife = 'grove-sign-of-life-of-the-node';
 
 export const diagnosisSteps = ['open', 'challenge', 'run', 'answer'] as const;
 
-/** What all four messages of one exchange repeat. */
+/** The fields that are the same in all four messages of one diagnosis. */
 export interface DiagnosisSubject {
   readonly id: string;
   readonly app: string;
@@ -89,13 +90,17 @@ const refusals = ['no-app', 'no-command', 'running', 'too-often', 'unreadable'] 
 export type DiagnosisRefusal = (typeof refusals)[number];
 export type DiagnosisResult = Result<Diagnosis, DiagnosisRefusal>;
 /**
- * How a diagnosis ends for the leader. `silent` means that no challenge came, `lost` that no readable answer
- * came after the challenge, and `busy` that this node has no room for the exchange or is stopping.
+ * How a diagnosis ends for the leader. `silent` means that the member sent no challenge. `lost` means that it
+ * sent the challenge, but no readable answer followed. `busy` means that this node has too many diagnoses
+ * running, or is stopping.
  */
 export type DiagnosisOutcome = Result<Diagnosis, DiagnosisRefusal | 'silent' | 'lost' | 'busy'>;
 
 // g[impl message.diagnosis]
-/** Parses a diagnosis message. Null if a field is invalid; `unknown` for a step of a later release. */
+/**
+ * Parses a `diagnosis` message. Returns null if a field is invalid, and `unknown` if its `step` is one that
+ * only a later release knows.
+ */
 export function readDiagnosis(value: JsonObject): DiagnosisMessage | 'unknown' | null {
   const { id, app, route, body, key, signature } = value;
   const step = diagnosisSteps.find((known) => known === value.step);
@@ -148,7 +153,10 @@ function bytesOf(message: Omit<DiagnosisMessage, 'key' | 'signature'>): Uint8Arr
 export const failedRunTitle = '== the failed run';
 
 // g[impl diagnose.failed-run]
-/** Adds the output of the run that caused the app's failure, unless the diagnosis has it. */
+/**
+ * Appends the output of the run that caused the app's failure, unless the diagnosis already contains that
+ * output.
+ */
 export function withFailedRun(diagnosis: string, output: string): string {
   const printed = output.trim();
   return diagnosis.includes(printed)
@@ -171,8 +179,9 @@ export function boundedDiagnosis({ output, is_cut, exit_code, failure }: Diagnos
 
 // g[impl diagnose.sealed]
 /**
- * Encrypts a result for the leader. The output follows a line of JSON unescaped, because in JSON its control
- * characters would take six times the room.
+ * Encrypts a diagnosis result for the leader. The plain text is one line of JSON, followed by the command's
+ * raw output. The output is kept out of the JSON because escaped control characters would take six times the
+ * room.
  */
 export function sealDiagnosis(
   result: DiagnosisResult,
@@ -185,7 +194,7 @@ export function sealDiagnosis(
   return sealed;
 }
 
-/** Null for an answer that cannot be opened or read. */
+/** Decrypts and parses a member's answer to a diagnosis. Returns null if either step fails. */
 export function openDiagnosis(answer: DiagnosisMessage, own: Recipient): DiagnosisResult | null {
   const plain = openSealed(answer.body, contextOf(answer), own);
   if (plain === null) return null;

@@ -1,6 +1,7 @@
 /**
- * Splits a stream of bytes into lines with bounded memory. A line may exceed the short limit only if its
- * start names a type with a higher one. The result does not depend on how the network split the bytes.
+ * Splits a stream of bytes into lines with bounded memory. A line may be longer than `shortLineBytesMax` only
+ * if its first bytes name a message type that has a higher limit. The result does not depend on how the
+ * network split the bytes.
  */
 import { lineBytesMax, shortLineBytesMax } from '../limits.ts';
 import { lineBytesMaxOf } from './messages.ts';
@@ -37,8 +38,9 @@ export class LineSplitter {
   private readonly capacity: () => number | undefined;
 
   /**
-   * `capacity` returns the highest capacity that the sender may claim. It is called when a line exceeds the
-   * default size.
+   * A line that carries a payload may declare the grove's capacity, which raises its size limit. `capacity`
+   * returns the highest capacity that is accepted from this sender. It is called only when a line exceeds the
+   * default limit.
    */
   constructor(capacity: () => number | undefined = () => undefined) {
     this.capacity = capacity;
@@ -126,7 +128,10 @@ export class LineSplitter {
   }
 
   // g[impl read.type-early] g[impl capacity.lines]
-  /** Returns the length that a line may reach, judging by the type and the capacity in its first bytes. */
+  /**
+   * Returns the length that a line may reach, judging by the message type and the grove's capacity (its size
+   * limit for payloads), as the line's first bytes declare them.
+   */
   private allowance(beginning: Uint8Array, length: number): number {
     const type = peekType(beginning);
     if (type === null) return shortLineBytesMax;

@@ -1,4 +1,7 @@
-/** Builds the `hello` message of a node from its stored payload and its wishes for the link. */
+/**
+ * Builds a node's `hello` message, which names its stored payload and says how it wants to receive payloads
+ * over the link.
+ */
 
 import { nilUuid } from '../encoding/ids.ts';
 import type { HelloMessage, PushMode, Role, VersionId, Writable } from '../types.ts';
@@ -8,7 +11,10 @@ import { protocolVersion } from './judge-hello.ts';
 export interface Claim {
   readonly groveId: string;
   readonly leaderFingerprint: string;
-  /** Null until the leader's key was received. Patches come without it. */
+  /**
+   * The leader's public key, or null until this node has received it. A payload that arrives as a patch does
+   * not include the key.
+   */
   readonly leaderKey: string | null;
   readonly role: Role;
   readonly version: VersionId;

@@ -1,8 +1,14 @@
-/** Distinguishes a restarted peer from two machines with one key by the boot numbers in their hellos. */
+/**
+ * Uses the boot numbers in a peer's hellos to tell whether the peer has restarted, or whether two machines
+ * are using its key.
+ */
 import { bootHistoryMax } from '../limits.ts';
 
 interface BootVerdict {
-  /** The fingerprint's boot numbers, oldest first, to hand in the next time. */
+  /**
+   * The boot numbers that were seen for this fingerprint, oldest first. Pass them to the next call of
+   * `judgeBoot`.
+   */
   readonly history: readonly string[];
   /**
    * An earlier boot number has come back. A process that has ended cannot return, so two processes hold the

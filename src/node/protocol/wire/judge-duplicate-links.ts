@@ -23,9 +23,9 @@ interface LinkChoice {
 
 // g[impl message.duplicate-links]
 /**
- * Chooses among the greeted links, and leaves the others alone. `cloned` says that two processes use the
- * peer's key. The process that was linked first then stays, because otherwise the two would replace each
- * other's link for ever.
+ * Chooses which of the links to one peer stays open. Links on which the hellos have not been exchanged yet
+ * are left alone. `cloned` says that two processes use the peer's key. The link of the process that linked
+ * first then stays, because otherwise the two processes would replace each other's link for ever.
  */
 export function judgeDuplicateLinks(
   links: readonly PeerLink[],
@@ -34,10 +34,12 @@ export function judgeDuplicateLinks(
   { cloned = false }: { readonly cloned?: boolean } = {},
 ): LinkChoice {
   const greeted = links.filter((link) => link.greeted).sort((left, right) => left.order - right.order);
-  // A link with an earlier boot number leads to a process that was killed.
+  // Normally only the links with the newest link's boot number are alive, because the others lead to a
+  // process that was killed. If the key is cloned, the oldest link's boot number is used instead.
   const boot = greeted.at(cloned ? 0 : -1)?.boot;
   const alive = greeted.filter((link) => link.boot === boot);
-  // A peer that dials again has given up the link it dialled before, so the newest of each direction counts.
+  // A peer that dials again has given up the link that it dialled before. So in each direction, only the
+  // newest link is a candidate.
   const outbound = alive.findLast(({ direction }) => direction === 'outbound');
   const inbound = alive.findLast(({ direction }) => direction === 'inbound');
   const ourClientWins = ourFingerprint < theirFingerprint;

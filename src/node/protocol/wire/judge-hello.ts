@@ -24,7 +24,10 @@ export type HelloVerdict =
   | { readonly kind: 'abort'; readonly reason: AbortReason }
   /** Close as `protocol_error`. */
   | { readonly kind: 'protocol-error'; readonly detail: string }
-  /** The peer proved our own key: a copy of this node, or a dial that led back to us. */
+  /**
+   * The peer has authenticated with this node's own key. It is either a copy of this node, or this node has
+   * dialled itself.
+   */
   | { readonly kind: 'ourselves' };
 
 /**
@@ -46,7 +49,8 @@ export function judgeHello(
     };
   }
   // g[impl message.protocol-version]
-  // Without `large` the peer could not read a long patch, and would stay behind with no known reason.
+  // A peer whose hello lacks the flag `large` cannot read a long patch. Refuse it as too old, because it
+  // would otherwise fall behind without any visible reason.
   if (hello.protocol_version < protocolVersion || hello.large !== true)
     return { kind: 'too-old', reason: otherReason('unsupported_protocol_version') };
   // g[impl message.grove-mismatch]
@@ -54,7 +58,8 @@ export function judgeHello(
     return { kind: 'abort', reason: 'grove_mismatch' };
   }
   // g[impl message.seq-regression]
-  // A hello claims only what is stored, and one process never goes back to an earlier payload.
+  // A hello names only a payload that the peer has stored, and a running process never returns to an earlier
+  // payload. So a hello with an earlier version than the previous hello is a fault.
   if (isLater(versionFrom(claimed.line, claimed.our_seq), versionFrom(hello.line, hello.our_seq)))
     return { kind: 'abort', reason: 'seq_regression' };
   return { kind: 'accept' };

@@ -2,8 +2,9 @@
  * Carries the chunks of reports' attachments over one direction of a link, each only once.
  *
  * A `chunk` line goes before the first `reports` line that names it. Both ends keep the last chunks of the
- * link in a table, as in HPACK. The lines of a link arrive in order, and both ends change their tables by the
- * same lines. So the sender knows which chunks the receiver has, without requests or acknowledgements.
+ * link in a table, as in HPACK. The lines of a link arrive in order, and both ends update their tables from
+ * the same lines in the same way. So the sender knows which chunks the receiver has, without requests or
+ * acknowledgements.
  */
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { chunkCharactersMax, reportChunksMax } from '../limits.ts';
@@ -16,8 +17,8 @@ export interface ChunkMessage {
 }
 
 /**
- * The table is trimmed to this many chunks after each `reports` line. In between it also holds the next
- * line's new chunks.
+ * The table of a link's chunks is trimmed to this many after each `reports` line. Between two such lines, it
+ * also holds the new chunks that were sent ahead for the next one.
  */
 const keptMax = 2 * reportChunksMax;
 
@@ -70,8 +71,8 @@ export class LinkChunks {
 }
 
 /**
- * Reads a `chunk` message, or returns null if it is malformed. The text must be printable ASCII, because only
- * that is sure to fit in a short line when it is handed on.
+ * Reads a `chunk` message, or returns null if it is malformed. The text must be printable ASCII, because
+ * other characters could grow through escaping, and exceed the limit of a line when the chunk is forwarded.
  */
 export function readChunk({ text }: JsonObject): ChunkMessage | null {
   const isChunk = typeof text === 'string' && text.length <= chunkCharactersMax && /^[ -~]+$/.test(text);

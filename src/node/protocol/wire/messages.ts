@@ -1,6 +1,7 @@
 /**
- * The messages between nodes, as one JSON object a line. Reading gives a verdict and never throws;
- * writing throws on a message that no peer would accept, since it would be our own mistake.
+ * Reads and writes the messages between nodes, each of which is one line with a JSON object. Reading never
+ * throws, and returns either the message or the reason for refusing it. Writing throws for a message that no
+ * peer would accept, because that is a bug in this node.
  */
 
 import { assert } from '../assert.ts';
@@ -68,14 +69,18 @@ export interface UnknownMessage {
   readonly name: string;
 }
 
-/** Why a line closes the link. `detail` is for logs and holds nothing the peer wrote. */
+/**
+ * Why a received line is malformed, which closes the link. `detail` is meant for logs, and contains no text
+ * that the peer wrote.
+ */
 export interface MalformedLine {
   readonly code: JsonRefusalCode | 'line_too_long' | 'not_a_message' | 'field';
   readonly detail: string;
 }
 
 /**
- * A message whose `type` is the same as the one written in its line, unlike a patch or an unknown message.
+ * The messages whose `type` after parsing is the same as on the wire. That excludes a patch, which is sent
+ * with the type `version`, and a message of an unknown type.
  */
 type LineMessage = GroveMessage | ChunkMessage | SideMessage | RosterMessage;
 
@@ -84,8 +89,8 @@ export type MessageResult = Read<LineMessage | PatchMessage | UnknownMessage>;
 type Read<Message> = Result<Message, MalformedLine>;
 
 /**
- * The optional fields of a hello, in the order of its line. A flag of the second list is written only if it
- * is true.
+ * The optional fields of a hello, in the order in which they are written. A flag in `raisedHelloFlags` is
+ * written only if it is true.
  */
 const helloOptions = ['push', 'patches', 'reports', 'line'] as const;
 const raisedHelloFlags = ['recovering', 'metered', 'large', 'files', 'packs'] as const;
@@ -154,8 +159,8 @@ export function parseMessage(line: Uint8Array, base: PayloadLimits = payloadLimi
 }
 
 /**
- * Turns what the reader of one message type has returned into a verdict. `fields` are the fields that the
- * refusal of a malformed message names.
+ * Turns the return value of one message type's parser into a `MessageResult`. If the message is malformed,
+ * the error text names `fields` as the fields that may be wrong.
  */
 function resultOf(
   type: LineMessage['type'],
@@ -331,7 +336,8 @@ function readHello(value: JsonObject, nonce: string | null): Read<HelloMessage> 
     nonce,
   };
   // g[impl message.push]
-  // An unknown push mode counts as none, and the peer is sent whole payloads.
+  // A `push` mode that this release does not know is treated as absent, so the link is eager and the peer is
+  // sent payloads.
   if (push === 'version' || push === 'hello') hello.push = push;
   if (line !== undefined) hello.line = line;
   for (const flag of helloFlags) if (value[flag] === true) hello[flag] = true;

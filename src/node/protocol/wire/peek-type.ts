@@ -1,6 +1,6 @@
 /**
- * Finds the type of a message in the beginning of its line, before the line is complete. It only decides how
- * long the line may grow; the strict reader judges the whole.
+ * Finds the type of a message in the first bytes of its line, before the line is complete. The result only
+ * decides how long the line may grow. The strict JSON parser validates the complete line later.
  */
 import { endOfString } from '../encoding/canonical-entries.ts';
 import { isCapacity } from '../limits.ts';

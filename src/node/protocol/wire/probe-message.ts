@@ -1,4 +1,7 @@
-/** The message by which a node asks a linked peer for a new connection to itself, and the peer's answer. */
+/**
+ * The message by which a node asks a linked peer for a new connection to itself, to test whether it can still
+ * be reached. The peer's answer has the same form.
+ */
 import type { JsonObject } from '../types.ts';
 
 export interface ProbeMessage {

@@ -1,7 +1,7 @@
 /**
- * The messages of `seedling-ctl run`. Each is one question of the leader to a member, or its answer, along a
- * route that the leader names. A question with its answer is a turn. The command line and the member's root
- * helper talk through turns, and nodes only carry them.
+ * The messages of `seedling-ctl run`. Each is either a request from the leader to a member, or the member's
+ * answer, and travels along a route that the leader chooses. A request and its answer make up one turn. The
+ * conversation is between the command line and the member's root helper, and the nodes only forward it.
  */
 import { fingerprintOfKey, isPublicKey } from '../crypto/keys.ts';
 import {
@@ -17,14 +17,15 @@ import { isCount } from '../encoding/strict-json.ts';
 import type { JsonObject } from '../types.ts';
 import { isRoute } from './diagnosis.ts';
 
-/** A node forgets a question after this time. */
+/** A node waits this long for the answer to a request of `seedling-ctl run`, and then forgets the request. */
 export const runAnswerMsMax = 60_000;
 /** The longest body of a message: 64 KiB of data with its header and seal, in base64. */
 export const runBodyCharactersMax = 88_064;
 export const runLineBytesMax = runBodyCharactersMax + 2_048;
 /**
- * The numbers of the special turns. `route` goes first, and tests whether the member answers. The turns
- * between `order` and `stop` carry input and output.
+ * The numbers of the special turns, where a turn is one request and its answer. `route` comes first, and
+ * tests whether the member answers. `order` has the command. The turns that are numbered between `order` and
+ * `stop` carry its input and output.
  */
 export const runTurns = { route: 0, challenge: 1, order: 2, stop: 0xff_ff_ff_ff } as const;
 
@@ -43,7 +44,10 @@ export interface RunMessage {
 export type RunTurn = Pick<RunMessage, 'id' | 'turn' | 'route'>;
 
 // g[impl message.run]
-/** Null if a field is invalid; `unknown` for a step of a later release. */
+/**
+ * Parses a `run` message. Returns null if a field is invalid, and `unknown` if its `step` is one that only a
+ * later release knows.
+ */
 export function readRun(value: JsonObject): RunMessage | 'unknown' | null {
   const { step, id, turn, route, body, key, signature } = value;
   if (step !== 'ask' && step !== 'answer' && step !== 'refusal') return 'unknown';
@@ -76,7 +80,10 @@ export function isRunByAuthor(message: RunMessage, verifier: Pick<PayloadVerifie
   return fingerprintOfKey(key) === pathOfRun(message)[0] && verifier.verify(signature, bytesOf(message), key);
 }
 
-/** The leader seals the order for the member with this context, so that no hub reads the command. */
+/**
+ * The encryption context with which the leader seals the command (the order) for the member, so that no hub
+ * on the route can read it.
+ */
 export function orderContext(turn: RunTurn) {
   return { info: utf8Bytes(`grove run 1 ${keyOfTurn(turn)}`) };
 }

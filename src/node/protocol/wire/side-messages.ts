@@ -1,7 +1,7 @@
 /**
- * The messages that are not part of gossip. A wire sends each of these types directly to its own actor, as
- * the event `TYPE.heard`. A row of the table gives a message its parser, its length limit, and the name of
- * its actor. A node without that actor drops the message.
+ * The messages that are not part of gossip. A link's wire actor sends each of them directly to the actor that
+ * handles its type, as the event `TYPE.heard`. A row of the table gives a message its parser, its length
+ * limit, and the name of its actor. A node without that actor drops the message.
  */
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { readEnrolment } from '../joining/passed-enrolment.ts';
@@ -13,9 +13,12 @@ import { readRun, runLineBytesMax } from './run.ts';
 
 interface Row {
   readonly actor: string;
-  /** Never throws. Null for a malformed message, and `unknown` for a step of a later release. */
+  /**
+   * Parses the message, and never throws. Returns null for a malformed message, and `unknown` if its `step`
+   * is one that only a later release knows.
+   */
   readonly read: (value: JsonObject) => object | 'unknown' | null;
-  /** The fields that the refusal of a malformed message names. */
+  /** The fields that the error text for a malformed message names as possibly wrong, or null to name none. */
   readonly fields: string | null;
   readonly lineBytesMax: number;
 }
