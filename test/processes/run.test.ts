@@ -7,13 +7,11 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
 import { expect, it, onTestFinished } from 'vitest';
-import { runCtl } from '../../src/cli/index.ts';
 import { shellWord } from '../../src/node/protocol/index.ts';
 import { helperPlace, ownUser } from '../deploy/helper/helper-fixture.ts';
-import { releasedCommandLine, unpackReleased } from '../released/program.ts';
-import { createPlace, ctlProgram, type Daemon, deadlineMs } from './support.ts';
+import { unpackReleased } from '../released/program.ts';
+import { connectLocally, createPlace, ctlProgram, type Daemon, deadlineMs } from './support.ts';
 
 /** With `release`, the hub and the site run the previous release, and report this number. */
 async function star(release?: string) {
@@ -44,12 +42,14 @@ async function star(release?: string) {
   await office.ask('init', '--label', 'office');
   await office.ask('invite', hub.fingerprint, 'hub');
   await office.ask('invite', site.fingerprint, 'site');
-  const theirCtl = release === undefined ? runCtl : releasedCommandLine(place.directory('released'));
-  const io = { stdout: { write: () => {} }, stderr: process.stderr, stdin: Readable.from([]), env: {} };
-  const joinAt = ({ dataDir }: Daemon, address: string, { fingerprint }: Daemon) =>
-    theirCtl(['--data-dir', dataDir, '--json', 'join', address, fingerprint, office.fingerprint], io);
-  expect(await joinAt(hub, office.listening[0], office)).toBe(0);
-  expect(await joinAt(site, hub.listening[1] ?? '', hub)).toBe(0);
+  // Each command line refuses a node that reports too old a release.
+  const joinAt = async ({ dataDir }: Daemon, address: string, { fingerprint }: Daemon) => {
+    const client = await connectLocally(dataDir);
+    const params = { address, inviter_fp: fingerprint, leader_fp: office.fingerprint };
+    expect(await client.request('/grove/join', params).finally(client.dispose)).toMatchObject({ ok: true });
+  };
+  await joinAt(hub, office.listening[0], office);
+  await joinAt(site, hub.listening[1] ?? '', hub);
   await office.ask('set', 'greeting', 'first', '--wait', '--all');
 
   const environment = { ...process.env, XDG_STATE_HOME: place.directory('state') };
