@@ -24,6 +24,7 @@ it('dist/ has no module that the entries of the package do not load', async () =
       ...Object.values<string>(bin),
       exports['.'].default,
       exports['./client'].default,
+      exports['./follow'].default,
       exports['./simulation'].default,
       ...byPath.map((path) => `dist/src/${path}.js`),
       'dist/src/cli/bundled/main.cjs',
