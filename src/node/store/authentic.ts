@@ -11,7 +11,10 @@ export type VerifySignature = (signature: string, message: Uint8Array, publicKey
 export type Authentic = (canonical: Uint8Array, signature: string, leaderKey: string | null) => boolean;
 
 // g[impl store.authentic]
-/** Without `verify` every payload counts as authentic, as in stores that are in memory only. */
+/**
+ * Builds the check of stored payloads. If no `verify` function is given, every payload counts as authentic.
+ * Stores that exist only in memory work that way.
+ */
 export function authenticity(verify: VerifySignature | undefined): Authentic {
   if (verify === undefined) return () => true;
   return (canonical, signature, leaderKey) =>

@@ -3,11 +3,13 @@
  * only the changed pieces have to be compressed. Any Brotli decoder reads the stream, without needing another
  * row of the database.
  *
- * At quality 1, Brotli encodes its input without a dictionary and without regard to what came before, and a
- * flush ends the output at a whole byte. Such outputs could simply be concatenated, if each did not begin
- * with four bits of stream header. Removing those bits would shift the output off its byte boundaries. So
- * they are zeroed and become the last four bits of a meta-block that we write ourselves, which holds the
- * first byte of the piece.
+ * Each piece is compressed separately at quality 1. At that quality Brotli uses no dictionary and ignores
+ * what came before, and a flush ends its output at a whole byte. The compressed pieces could simply be
+ * concatenated, except that each begins with four bits of stream header.
+ *
+ * Removing those bits would shift the piece off its byte boundaries. So we set them to zero, and put a
+ * hand-made meta-block in front that ends with exactly these four zero bits. That meta-block holds the first
+ * byte of the piece (see `literalBlock`).
  *
  * What must always hold: a piece decodes to the same bytes at any position in a stream.
  */
@@ -27,8 +29,8 @@ const pieceBytesMax = 65_536;
  */
 const pieceBytesMin = pieceBytesMax / 8;
 /**
- * Compressed pieces are padded to a multiple of this size, so that most changes move no other piece. SQLite
- * then writes only the changed pages of a row that it replaces.
+ * Compressed pieces are padded to a multiple of this size, so that a small change in one piece seldom shifts
+ * the pieces after it. When SQLite replaces the row, it then has to write only the few pages that changed.
  */
 const granuleBytes = 512;
 /**
@@ -62,8 +64,9 @@ export function brotliPieces({ buffer, byteOffset, length }: Uint8Array, windowB
 }
 
 /**
- * Finds an earlier piece in the new bytes, or returns -1. It searches only near `expected`, so that a version
- * in which everything changed is scanned only once.
+ * Looks for `text`, a piece of the previous version, in the new version's bytes. Returns its offset, or -1.
+ * The search stays near the offset `expected`, so that a version in which everything changed is scanned only
+ * once.
  */
 function offsetOf(text: Buffer, searched: Buffer, expected: number): number {
   if (text.equals(searched.subarray(expected, expected + text.length))) return expected;

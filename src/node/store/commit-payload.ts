@@ -68,7 +68,7 @@ export function writePayload(
     tables.parked.reread();
     throw error;
   }
-  // Updates the cache only after the transaction has committed.
+  // Update the cached list of members only now, after the transaction has committed.
   tables.listed.members = commit.members;
 }
 
@@ -79,8 +79,8 @@ function storedView(tables: GroveTables, seq: number): Payload | null {
 }
 
 /**
- * Updates the tables of this node's params and of its label (`facts`) to version `seq`, as part of the
- * caller's transaction.
+ * Updates the table of this node's params, and the table `facts` with its label, to version `seq`. It runs as
+ * part of the caller's transaction.
  */
 export function followParams(tables: GroveTables, { params, facts }: FollowedRows, seq: number): void {
   const ofParams = tables.params.project(params, seq);

@@ -33,8 +33,8 @@ export function damageReport(warn: StoreLog | undefined): DamageReport {
       rows.flatMap((row) => {
         try {
           const result = withRereads(() => read(row));
-          // A row that was damaged may be readable again, after a repair or after a member has sent the
-          // payload.
+          // The row is readable, so take it off the list of damaged rows. It may have been repaired, or a
+          // member may have sent the payload again.
           found.get(table)?.delete(keyOf(row));
           return [result];
         } catch (error) {

@@ -67,7 +67,7 @@ export class SqlConnection {
     this.path = options.path;
     this.#durability = options.durability ?? 'normal';
     const { image } = options;
-    // A view of the image is enough, because SQLite makes its own copy.
+    // The image need not be copied here, because SQLite makes its own copy.
     const content =
       image === undefined ? this.path : Buffer.from(image.buffer, image.byteOffset, image.length);
     const settings = { timeout: busyTimeoutMs, readonly: options.isReadOnly ?? false };
@@ -105,7 +105,10 @@ export class SqlConnection {
     }
   }
 
-  /** Switches the file to write-ahead logging for good. Fails on a file system that cannot share memory. */
+  /**
+   * Switches the file permanently to write-ahead logging. Fails on a file system that does not support shared
+   * memory.
+   */
   useWriteAheadLog(): void {
     const mode = this.pragma('journal_mode = wal');
     if (mode === 'wal' || mode === 'memory') return;
@@ -177,8 +180,8 @@ export class SqlConnection {
   }
 
   /**
-   * Runs `body` in one transaction that takes the write lock at once: all of it happens, or, when anything
-   * throws, nothing.
+   * Runs `body` in one transaction, which takes the write lock at its start. If anything throws, the whole
+   * transaction is rolled back.
    */
   write<Result>(body: () => Result): Result {
     this.#beforeWrite();
@@ -218,8 +221,8 @@ export class SqlConnection {
   }
 
   /**
-   * Copies the write-ahead log into the database, flushes, and restarts the log. With `RESTART` the log file
-   * keeps its blocks.
+   * Copies the write-ahead log into the database file, flushes it, and starts the log again from the
+   * beginning. `TRUNCATE` also empties the log file, while `RESTART` leaves its disk space allocated.
    */
   checkpoint(mode: 'TRUNCATE' | 'RESTART' = 'TRUNCATE'): void {
     this.#flushAs(this.#durability);
@@ -273,8 +276,8 @@ export class SqlConnection {
   }
 
   /**
-   * Sets whether commits wait for the disk. The mode can change only between transactions, and stays until a
-   * later one needs the other mode.
+   * Sets whether commits wait for the disk. The mode can change only between transactions. It stays set until
+   * a later transaction needs the other mode.
    */
   #flushAs(durability: Durability): void {
     if (this.#flushed === durability || this.#database.inTransaction || this.path === ':memory:') return;
@@ -326,7 +329,7 @@ export class Statement<Row> {
   }
 }
 
-/** What a table needs of a connection. */
+/** The part of a connection that the code of a table uses. */
 export type Writer = Pick<SqlConnection, 'path' | 'prepare' | 'write'>;
 
 // g[impl store.relaxed]

@@ -31,8 +31,8 @@ export interface PayloadCells {
     readonly parsed?: JsonObject;
   };
   /**
-   * An SQL condition on the column `payload` that rules out trials cheaply. If it is false, the stored
-   * payload has no trial.
+   * A cheap SQL condition on the column `payload`, for finding versions that have a trial. If it is false,
+   * the payload has no trial. If it is true, the payload may have one.
    */
   readonly mayHaveTrialSql: string;
 }
@@ -70,9 +70,9 @@ export const plainCells: PayloadCells = {
       },
     };
   },
-  // An uncompressed payload begins with `{`, and is searched for `trialMark`. A compressed payload has a
-  // Brotli window of 23 bits if it has no trial, and its stream then begins with a byte that ends in hex `D`
-  // (RFC 7932, section 9.1).
+  // An uncompressed payload begins with `{`, and is searched for `trialMark`. For a compressed payload,
+  // `compressed` has recorded the answer in the size of the Brotli window: 23 bits means no trial. With that
+  // size, the stream's first byte ends in hex `D` (RFC 7932, section 9.1).
   mayHaveTrialSql: `CASE WHEN substr(payload, 1, 1) = x'7b' THEN instr(payload, CAST('${trialMark}' AS BLOB))
     ELSE hex(substr(payload, 1, 2)) NOT LIKE '01_D' END`,
 };
@@ -89,8 +89,8 @@ function compressed(canonical: Uint8Array): Uint8Array {
 }
 
 /**
- * If the bytes cannot be decompressed, they are returned as they are. The caller then finds the signature
- * invalid, as with any other damage.
+ * Decompresses a stored payload. If that fails, the bytes are returned as they are. The caller then finds the
+ * signature invalid, as with any other damage.
  */
 function decompressed(cell: Uint8Array): Uint8Array {
   return orElse(
@@ -99,7 +99,10 @@ function decompressed(cell: Uint8Array): Uint8Array {
   );
 }
 
-/** The columns of a received payload that is not in force, such as a parked payload or one side of a fork. */
+/**
+ * The columns of a payload that was received but is not in force. Examples are a parked payload, whose date
+ * or number is too far ahead, and one of the two payloads of a fork.
+ */
 export interface SignedColumns {
   readonly payload: Uint8Array;
   readonly signature: Uint8Array;

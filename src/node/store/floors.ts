@@ -11,7 +11,7 @@ import { bytesToUuid, uuidToBytes } from './encoding.ts';
 import { floorsMax } from './limits.ts';
 
 export interface FloorsTable extends Pick<GroveStore, 'floor'> {
-  /** Stores a floor. A higher floor that is already stored stays. */
+  /** Stores a floor, unless a higher one is already stored for that grove. */
   keep(floor: GroveFloor): void;
   /** The floor that was added to the table last, or null if the table is empty. */
   last(): GroveFloor | null;
@@ -56,8 +56,8 @@ export function floorsTable(connection: SqlConnection): FloorsTable {
 }
 
 /**
- * Builds a grove's floor, which records this version as the highest one seen. The grove is identified by its
- * id together with the fingerprint of its founder, or of its recovery key.
+ * Builds a grove's floor, which records the given version as the highest one that the node has seen. The
+ * grove is identified by its id together with the fingerprint of its founder, or of its recovery key.
  */
 export function floorAt(
   groveId: string,

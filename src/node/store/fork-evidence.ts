@@ -1,4 +1,7 @@
-/** `grove_fork_evidence`: payloads the leader signed under a number it had already used. */
+/**
+ * `grove_fork_evidence`: the proof of forks. A fork arises when the leader signs a second payload with a
+ * version number that it has already used.
+ */
 import type { ForkEvidence, GroveStore } from '../ports/store.ts';
 import { forkEvidenceMax } from '../protocol/index.ts';
 import type { SignedPayload } from '../protocol/types.ts';

@@ -1,7 +1,9 @@
 /**
- * `grove_former_members`: removed members, with the number of the payload that removed each and the secrets
- * that it could read. `grove_former_readers`: the secrets that members could read until they left a group, or
- * ceased to be the leader or a standby.
+ * Two tables about members that have lost access:
+ * - `grove_former_members` lists removed members. Each row has the number of the payload that removed the
+ *   member, and the secrets that the member could read.
+ * - `grove_former_readers` lists the secrets that members could read until they left a group, or ceased to be
+ *   the leader or a standby.
  */
 import type { GroveStore } from '../ports/store.ts';
 import type { Exposure } from '../protocol/index.ts';
@@ -9,13 +11,13 @@ import type { SqlConnection } from './database.ts';
 import { formerMembersMax } from './limits.ts';
 
 /**
- * The longest record of the secrets that a removed member could read. A longer record is not stored, and the
- * member is then assumed to have possibly read any secret.
+ * The size limit for the list of secrets that a removed member could read. A longer list is not stored, and
+ * the node then assumes that the member may have read any secret.
  */
 const exposureCharactersMax = 4_096;
 /**
- * How many records are kept of members that lost access to secrets by leaving a group or a role. This is
- * twice the members of a full grove.
+ * The most rows in `grove_former_readers`, which records members that lost access to secrets by leaving a
+ * group or a role. The limit is twice the members of a full grove.
  */
 const formerReadersMax = 4_096;
 

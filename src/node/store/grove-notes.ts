@@ -1,7 +1,9 @@
 /**
- * `grove_notes` holds small named JSON values that this node keeps about its grove. `grove_former_labels`
- * holds the labels that members once had, which a machine that enrols with a token never gets.
- * `grove_chosen_labels` holds the labels that an admin gave to a key.
+ * Three small tables:
+ * - `grove_notes` holds notes, which are small named JSON values that this node keeps about its grove.
+ * - `grove_former_labels` holds the labels that members once had. A machine that enrols with a token is never
+ *   given one of them.
+ * - `grove_chosen_labels` holds the labels that an admin gave to a key.
  */
 import type { Note, NoteChanges, NotesStore } from '../ports/notes.ts';
 import type { DamageReport } from './damage.ts';

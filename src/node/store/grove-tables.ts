@@ -18,7 +18,10 @@ import { replacedTable } from './replaced-payloads.ts';
 import { reportsTable } from './reports.ts';
 import { messagesTable } from './version-messages.ts';
 
-/** The tables of another layer that change with the version. Each call is part of a transaction. */
+/**
+ * The hooks through which a store extension, such as apps, updates its own tables when the version changes.
+ * Each hook is called inside a transaction.
+ */
 export interface VersionFollower {
   /** Called with the names of the params whose value for this node changed in version `seq`. */
   markChanged(names: readonly string[], seq: number): void;

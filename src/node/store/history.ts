@@ -1,4 +1,7 @@
-/** `grove_versions`: the newest payloads and the first of each recent day, byte for byte. */
+/**
+ * `grove_versions`: the history. It keeps the newest payloads, and the first payload of each recent day,
+ * exactly as they were signed.
+ */
 import type { HandedPayload } from '../ports/replaced-store.ts';
 import type {
   GroveStore,
@@ -44,8 +47,8 @@ interface VersionColumns {
 }
 
 /**
- * The history keeps the first version of each of this many recent days, in addition to the versions within
- * its limits of count and size.
+ * Besides the newest versions, the history keeps one version for each of this many recent days: the first of
+ * that day. These daily versions do not count against its limits of count and size.
  */
 const historyDays = 30;
 const dayMs = 24 * 60 * 60_000;
@@ -66,8 +69,9 @@ export interface HistoryTable
    */
   endTerm(sharedUpTo: number, untilSeq: number): void;
   /**
-   * Stores a payload that the grove's history has left out, and that a member has sent to the leader, among
-   * the set-aside versions. If the same payload is in this node's history, it is removed from there.
+   * Adds a payload to the set-aside versions, which are those that the grove has discarded. The leader calls
+   * this when a member has sent it such a payload. If the same payload is in this node's history, it is
+   * removed from there.
    */
   putAside(seq: number, payload: HandedPayload, receivedAt: string, untilSeq: number): void;
   /**
@@ -96,8 +100,8 @@ export interface HistoryReading {
 }
 
 /**
- * `leaderKey` returns the current leader's key. It is used to verify every version for which no former leader
- * is recorded.
+ * Opens the history. `leaderKey` returns the current leader's key, which verifies every version that is not
+ * recorded as signed by a former leader.
  */
 export function historyTable(
   connection: SqlConnection,
@@ -306,8 +310,8 @@ interface SetAsideColumns extends VersionColumns {
 }
 
 /**
- * `grove_set_aside`: payloads that were once in force on this node, but that the grove's history has since
- * left out.
+ * `grove_set_aside`: payloads that were once in force, but that the grove has since discarded, for example
+ * because a new leader had missed them.
  */
 function setAsideTable(connection: SqlConnection, reading: HistoryReading) {
   const { cells, damage } = reading;
@@ -327,9 +331,8 @@ function setAsideTable(connection: SqlConnection, reading: HistoryReading) {
     `INSERT INTO grove_set_aside (seq, hash, payload, signature, leader_key, received_at, until_seq)
      VALUES (@seq, @hash, @payload, @signature, @leaderKey, @received_at, @untilSeq) ON CONFLICT (hash) DO NOTHING`,
   );
-  // Pruning keeps the first version of each day, as it does in the history. Somebody with a stolen leader's
-  // key can cause the whole history to be set aside, and the operator then needs a version from before the
-  // theft.
+  // Pruning keeps the first version of each day, as it does in the history. A thief who has the leader's key
+  // can cause the whole history to be set aside, and the operator then needs a version from before the theft.
   const prune = connection.prepare(
     `DELETE FROM grove_set_aside WHERE sequence IN
        (SELECT sequence FROM
@@ -403,12 +406,14 @@ function historyPruner(connection: SqlConnection) {
 
   /**
    * The running totals, or null when they have to be counted again. `versions` and `bytes` count only the
-   * rows after `retiredSeq`. The rows up to that number are the ones that are kept for each day.
+   * rows after `retiredSeq`. Up to that number, the history has already been thinned out to one version a
+   * day.
    */
   let kept: Kept | null = null;
   /**
-   * The numbers of the versions from which each leader's term continued. They are never deleted, however old
-   * they are, because a leader needs them to work out which changes of a replaced version were lost.
+   * For each term, the number of the version on which its leader built when it took over. These versions are
+   * never deleted, however old they are, because a leader needs them to work out which changes of a replaced
+   * version were lost.
    */
   let bases: readonly (number | undefined)[] = [];
 
@@ -418,11 +423,11 @@ function historyPruner(connection: SqlConnection) {
   }
 
   /**
-   * Takes the oldest version out of the part of the history that is kept in full. It stays as its day's
-   * version, or is deleted if that day already has one.
+   * The history keeps every recent version, but only one version a day of the older ones. This function moves
+   * the oldest of the recent versions to the older ones, and deletes it if its day already has a version.
    *
-   * The last version before `firstDay` is kept too, because it was in force on that day. If a leader's key is
-   * stolen in a quiet grove, it may be the only version from before the theft.
+   * Of the versions before `firstDay`, the last one stays, because it was in force on that day. If the
+   * leader's key is stolen in a grove that seldom changes, it may be the only version from before the theft.
    */
   function retire(rows: Kept, firstDay: string): void {
     const { daily } = rows;

@@ -8,7 +8,10 @@ import type { Payload } from '../protocol/types.ts';
 import type { SqlConnection } from './database.ts';
 import { type Writes, write } from './write-needs.ts';
 
-/** How many keys are kept: more than the leaders of a full term chain with all their standbys. */
+/**
+ * How many keys are kept. That is enough for all leaders of the longest allowed term chain, with all their
+ * standbys.
+ */
 const leadingKeysMax = 512;
 
 export interface LeadingKeysTable extends Pick<GroveStore, 'leadingKeys'>, Writes<'markDestroyed'> {
@@ -18,8 +21,8 @@ export interface LeadingKeysTable extends Pick<GroveStore, 'leadingKeys'>, Write
    */
   remember(last: Payload): void;
   /**
-   * Clears the mark "destroyed" from keys that are being removed again. They were evidently still in use
-   * after the operator had declared them destroyed.
+   * An operator can declare that a key was destroyed. This clears that mark from keys that are now being
+   * removed from the grove again, because they were evidently still in use.
    */
   forgetDestroyed(fingerprints: readonly string[]): void;
 }

@@ -4,14 +4,15 @@
  */
 import { capacityBytesMax, payloadBytesLeaderMax, payloadBytesMax } from '../protocol/index.ts';
 
-/** How many bytes of payloads the history keeps of its newest versions, at the default capacity. */
+/** How many bytes of its newest versions the history keeps, in a grove with the default capacity. */
 const historyBytesMax = 64 * 1024 * 1024;
 
 // g[impl capacity.bounds]
 /**
- * The history's limit in bytes for a grove with this limit on a payload's size. A larger grove keeps more,
- * because a member that is behind can be sent a patch only if its version is still in the history. The
- * history still has to fit into a backup, together with the versions that are kept for each day.
+ * Returns the history's limit in bytes, for a grove whose payloads may have up to `capacityBytes`. A grove
+ * with larger payloads keeps more bytes, because a member that is behind can be sent a patch only if its
+ * version is still in the history. The limit is capped, so that the history and the versions that are kept
+ * for each day fit into a backup.
  */
 export function historyBytesMaxOf(capacityBytes = 0): number {
   return Math.min(Math.max(historyBytesMax, 48 * capacityBytes), 3 * historyBytesMax);
@@ -30,8 +31,8 @@ export const checkedHistoryBytesMax = 4 * 1024 * 1024;
 export const salvagedHistoryBytesMax = 32 * 1024 * 1024;
 
 /**
- * How many set-aside payloads are kept. These are payloads that the grove's history has left out, for example
- * after a change of leader.
+ * How many set-aside payloads are kept. These are payloads that the grove has discarded, for example because
+ * a new leader had missed them.
  */
 export const setAsideMax = 200;
 
@@ -66,8 +67,8 @@ export const enrolmentTokensMax = 256;
 export const operationsPerAppMax = 64;
 
 /**
- * How long a statement waits for another process's lock (a backup, an open shell) before it fails as busy.
- * The whole node waits with it.
+ * How long a statement waits for a lock that another process holds, such as a backup or an SQLite shell,
+ * before it fails as `busy`. The whole node is blocked during that wait.
  */
 export const busyTimeoutMs = 1_000;
 /**
@@ -78,8 +79,8 @@ export const flushDelayMs = 950;
 /** Page size of in-memory databases. Files use SQLite's default. */
 export const memoryPageBytes = 1_024;
 /**
- * The size of SQLite's own cache. By default it would fill 16 MB with history and events, although the system
- * caches the file too.
+ * The size of SQLite's own page cache. It is small because the operating system caches the file too. With the
+ * default size, SQLite would fill 16 MB with history and events.
  */
 export const cacheKibibytes = 256;
 
@@ -109,12 +110,13 @@ export const checkpointPages = 4_000;
  */
 export const rewindAfterWrites = 16;
 
-/** How often a failing read is tried. There is no pause between the attempts. */
+/** How many times a failing read is tried. There is no pause between the attempts. */
 export const readAttemptsMax = 3;
 
 /**
- * How often a starting node tries to take the directory's lock, and how long it waits each time. If
- * `lock.pid` names no running process by then, the node gives up without saying who holds the lock.
+ * How many times a starting node tries to take the directory's lock, and how long each attempt waits. If
+ * `lock.pid` names no running process after the last attempt, the node gives up without saying who holds the
+ * lock.
  */
 export const lockAttemptsMax = 20;
 export const lockAttemptTimeoutMs = 50;

@@ -56,13 +56,14 @@ export function lockDirectory(directory: string, log?: StoreLog): DirectoryLock 
 
 // g[impl healing.made-again]
 /**
- * Opens `lock.db` and takes the lock. A damaged file is emptied. That is safe, because SQLite takes its lock
- * before it reads the file, so a file that it calls damaged has no holder.
+ * Opens `lock.db` and takes the lock. If the file is damaged, it is emptied. That is safe, because SQLite
+ * locks the file before reading it. So if SQLite got far enough to find damage, no other process holds the
+ * lock.
  */
 function openLock(directory: string, mayRecreate = true): SqliteDatabase.Database {
   const path = join(directory, 'lock.db');
-  // No file function may open lock.db while it is locked: closing such a descriptor would drop the locks of
-  // this process.
+  // Never open `lock.db` with `node:fs` while it is locked. Closing any descriptor of a file drops all locks
+  // that this process has on it.
   const database = openSqlite(path, { timeout: lockAttemptTimeoutMs });
   try {
     chmodSync(path, 0o600);
@@ -97,7 +98,8 @@ function takeExclusively(database: SqliteDatabase.Database, directory: string): 
 
 function lockedBy(pid: number | null, directory: string): StoreError {
   const who = pid === null ? 'another process' : `process ${pid}`;
-  // In two containers that share the directory, both processes may have the same id.
+  // The lock's holder may have this process's own pid. Then either this process already runs a node in the
+  // directory, or a process in another container does, and happens to have the same pid.
   const message =
     pid === process.pid
       ? `the data directory ${directory} is in use by ${who}, and this very process already has a node there: close that node first, or keep it across hot reloads. If it has none, another container uses the directory`

@@ -1,4 +1,4 @@
-/** Keeps a table that only grows at its end, such as the event log, within a number of rows and of bytes. */
+/** Limits the rows and bytes of an append-only table, such as the event log, by deleting its oldest rows. */
 import type { DamageReport } from './damage.ts';
 import type { Writer } from './database.ts';
 import { limitSql } from './limits.ts';
@@ -41,8 +41,8 @@ export function logPruner(
     return rows[0]?.sequence ?? 0;
   }
 
-  // Measure the old rows now, outside any transaction. Inside one, a damaged page among them would fail the
-  // write, and with it a publish.
+  // Measure the existing rows now, outside any transaction. If that happened inside a write, a damaged page
+  // among the old rows would make the write fail, and that write might be a publish.
   damage.readable(table, [rowsMax], () => 'the sizes of all rows', measure);
 
   return (appended) => {

@@ -1,7 +1,8 @@
 /**
- * Flushes SQLite's write-ahead log some time after unflushed commits. Such a commit survives a killed process
- * at once, and a power failure after the flush: SQLite recovers the database from the log, and flushes the
- * log before it copies pages.
+ * Flushes SQLite's write-ahead log some time after commits that did not wait for the disk. Such a commit
+ * survives a killed process at once, but a power failure only after the flush. Flushing the log is enough,
+ * because SQLite recovers the database from it, and itself flushes the log before it copies pages into the
+ * database file.
  */
 import { closeSync, fdatasync, openSync } from 'node:fs';
 import type { Clock } from '../ports/clock.ts';

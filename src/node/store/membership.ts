@@ -39,11 +39,16 @@ export interface MembershipTable {
   membership(): StoredMembership | null;
   inForce(): PayloadInForce | null;
   current(): CurrentVersion | null;
-  /** The leader's key. It is null without a membership, and in a database from before keys were stored. */
+  /**
+   * The leader's key. It is null without a membership, and in an old database that does not store the key.
+   */
   leaderKey(): string | null;
   /** The node's role, and the version that revoked it if there is one. Null without a membership. */
   state(): Pick<StoredMembership, 'role' | 'revokedAtSeq'> | null;
-  /** Makes the leader's key unknown, as in a database that is older than the storage of keys. */
+  /**
+   * Forgets the leader's key. The membership then looks like one in an old database that does not store the
+   * key.
+   */
   forgetKey(): void;
   /**
    * Stores a committed version as the one in force. `cell` and `signature` are its payload and signature,

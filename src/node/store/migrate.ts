@@ -17,8 +17,9 @@ export interface Migration {
 }
 
 /**
- * This migration only creates an index that speeds up queries, and has to read every stored version for that.
- * It is allowed to fail (see `makeHeadsIndex`), so no later migration may rely on it.
+ * The migration that creates an index of the stored versions. The index only speeds up queries, and building
+ * it reads every stored version. So this migration is allowed to fail (see `makeHeadsIndex`), and no later
+ * migration may rely on it.
  */
 const headsIndex = { version: 34, name: 'grove_version_heads' };
 
@@ -75,8 +76,8 @@ export function schemaVersion(connection: SqlConnection): number {
 let shipped: readonly Migration[] | null = null;
 
 /**
- * Returns the result of `readMigrations`, which is read only once, because the package does not change while
- * it runs.
+ * Returns the migrations that come with this package. They are read only once, because the package does not
+ * change while it runs.
  */
 export function shippedMigrations(): readonly Migration[] {
   shipped ??= readMigrations();

@@ -27,9 +27,12 @@ export type NodeStore = GroveStore &
     readonly repaired: GroveRepair | null;
   };
 
-/** Another layer's tables in the database, and its part of the node's recovery file. */
+/**
+ * An extension of the store, through which another layer, such as apps, adds its own tables to the database
+ * and its own fields to the recovery file.
+ */
 export interface StoreExtension<Tables extends object = object> {
-  /** Opens the extension's tables. The returned `tables` become members of the store. */
+  /** Opens the extension's tables. The returned `tables` become properties of the store. */
   open(database: OpenDatabase): { readonly tables: Declared<Tables>; readonly follower: VersionFollower };
   /**
    * Adds the extension's fields to the state in the node's recovery file. Put fields that change often last,
@@ -37,23 +40,23 @@ export interface StoreExtension<Tables extends object = object> {
    */
   recoveryState(store: NodeStore & Tables, own: LocalState): LocalState;
   /**
-   * Picks those of the extension's fields in a recovery file whose changes must not wait, as JSON. When they
-   * change, the file is written at once.
+   * Returns, as JSON, the extension's urgent fields in the given recovery state. When one of them changes,
+   * the recovery file is written at once.
    */
   decisionsIn(recoveryState: LocalState): unknown;
   /**
    * Copies the extension's part of a recovery file into a database that may lack it. Data that cannot be
-   * restored is listed in the store's note about the healing, from which it is reported.
+   * restored is listed in the store's record of the healing, so that the loss is reported to operators.
    */
   restore(store: NodeStore & Tables, recoveryState: HealableState | LeaderState, rows: SavedRows): void;
   /**
-   * Looks in the damaged copy `saved` for data that a healing has lost. Returns the step that recovers the
-   * data, or null if the copy has none of it.
+   * Searches `saved`, which was salvaged from a damaged database, for data that was lost when the database
+   * was rebuilt. Returns a function that recovers the data, or null if `saved` has none of it.
    */
   findLost(store: NodeStore & Tables, saved: NodeStore & Tables): ((at: string) => void) | null;
   /**
-   * Whether the extension has work under way. Reopening the database would interrupt that work, so it is then
-   * done only if the database is damaged or unwritable.
+   * Whether the extension has work under way, which reopening the database would interrupt. While it has, the
+   * database is reopened only if it is damaged or unwritable.
    */
   isBusy(store: NodeStore & Tables): boolean;
 }

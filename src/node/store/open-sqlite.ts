@@ -1,6 +1,6 @@
 /**
- * Opens a database with better-sqlite3, which loads its binary at the first opening, and says what to do when
- * that fails.
+ * Opens a database with better-sqlite3. That library loads its native binary when the first database is
+ * opened. If the binary does not load, the error tells the operator what to do.
  */
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -10,8 +10,8 @@ import { isCode } from '../../support/files/index.ts';
 
 // g[impl store.errors]
 /**
- * Opens a database. If the binary does not load, the error is not a `StoreError`, because the disk and the
- * data are sound and must not be healed.
+ * Opens a database. If the native binary does not load, the error is deliberately not a `StoreError`. The
+ * disk and the data are sound, so the node must not try to rebuild the database.
  */
 export function openSqlite(
   content: string | Buffer,
@@ -32,8 +32,8 @@ export function openSqlite(
 }
 
 /**
- * The advice for a binary that does not load. better-sqlite3 brings binaries for the usual systems, but
- * prefers one that was compiled on this machine.
+ * Returns advice for the operator when the native binary does not load. better-sqlite3 ships binaries for the
+ * usual systems, but prefers one that was compiled on this machine, so building it there helps.
  */
 function cure(): string {
   const directory = dirname(createRequire(import.meta.url).resolve('better-sqlite3/package.json'));

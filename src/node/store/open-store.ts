@@ -24,7 +24,7 @@ import { StoreError } from './store-error.ts';
 import { type Declared, reads, write } from './write-needs.ts';
 
 export interface OpenStoreOptions<Tables extends object = object> {
-  /** The data directory, made if need be, or `:memory:`. */
+  /** The data directory, which is created if it is missing, or `:memory:`. */
   readonly directory: string;
   /** The tables of another layer, such as apps. Without the extension, those tables are left untouched. */
   readonly extension?: StoreExtension<Tables> | undefined;

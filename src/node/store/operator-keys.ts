@@ -1,6 +1,6 @@
 /**
- * `operator_keys`: the keys that may use the operator interface. `key_makings`: which of these keys created
- * each token, and authorised each other key.
+ * `operator_keys` holds the keys that may use the operator interface. `key_makings` records, for each token
+ * and each key, which operator key created or authorised it.
  */
 import type { Making } from '../ports/key-makings.ts';
 import type { SqlConnection } from './database.ts';
@@ -39,7 +39,7 @@ export interface OperatorKeyStore {
   setUnconfirmed(fingerprints: readonly string[]): void;
   makings(): readonly Making[];
   /**
-   * Replaces the records of which key created each token and authorised each other key. The write is on the
+   * Replaces the records of which operator key created each token or authorised each key. The write is on the
    * disk when this returns.
    */
   setMakings(makings: readonly Making[]): void;

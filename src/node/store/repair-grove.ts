@@ -49,9 +49,9 @@ export function repairGrove(
   const version = versionOf(payload, payload.seq, base.version.hash);
   const isCurrentSound = current !== null && agrees(stored, payload, version);
   const lost = current === null ? lostVersion(stored, version) : null;
-  // In two cases the rows of params cannot be compared with the payload. If the payload has groups, values
-  // for single members or a trial, the rows depend on which member this node is, so the node rewrites them
-  // itself when it starts. And a removed node keeps the rows of an earlier payload.
+  // Compare the table of params with the payload, except in two cases. If the payload has groups, values for
+  // single members or a trial, the rows differ from member to member, and the node rewrites them itself when
+  // it starts. And on a removed node, the rows come from an earlier payload.
   const isGroveLevel = !usesLevels(payload) && tables.membership.state()?.revokedAtSeq === null;
   const areRowsSound = !isGroveLevel || isProjected(tables.params.params(), paramRows(payload));
 
@@ -85,13 +85,15 @@ export function repairGrove(
 }
 
 /**
- * Removes a stored leader key that does not match the leader's fingerprint, because it verifies nothing. The
- * node then starts as from a database without leader keys, and learns the key from the next payload.
+ * Removes the leader's stored key if it is damaged, that is, if it does not match the leader's fingerprint.
+ * The node then starts without that key, as it does with an old database, and learns the key from the next
+ * payload.
  */
 function forgetDamagedKey(tables: GroveTables, { leaderFingerprint }: CurrentVersion): void {
   const key = tables.membership.leaderKey();
   if (key === null || fingerprintOfKey(key) === leaderFingerprint) return;
-  // Keep a key that verifies the payload. In that case the damage is in the fingerprint beside it.
+  // If the key still verifies the payload, keep it. The damage is then in the stored fingerprint, not in the
+  // key.
   if (currentPayload(tables) === null) tables.membership.forgetKey();
 }
 
@@ -144,8 +146,8 @@ function lostVersion({ seq, termChain }: CurrentVersion, base: VersionId): Versi
 }
 
 /**
- * Builds the commit that stores a sound version again. Returns null without the leader's key, because nobody
- * can then tell which copy is the right one.
+ * Builds the commit that stores an undamaged version again. Returns null if the leader's key is unknown,
+ * because the node cannot tell without it which copy of the payload is the right one.
  */
 function commitOf(
   { version, signed, receivedAt }: StoredVersion,

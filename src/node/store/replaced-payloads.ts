@@ -1,6 +1,6 @@
 /**
- * `grove_replaced`: payloads that the grove's history may have left out. Each stays open until the leader has
- * dealt with it.
+ * `grove_replaced`: payloads that were replaced by one that may not contain their changes, for example after
+ * a takeover. A row stays open until the leader has dealt with that payload.
  */
 import type { ReplacedRow, ReplacedState, ReplacedStore } from '../ports/replaced-store.ts';
 import type { UndoneChanges } from '../protocol/index.ts';
@@ -9,8 +9,8 @@ import type { SqlConnection } from './database.ts';
 import { damagedRow } from './encoding.ts';
 
 /**
- * Each state has its own limit of rows, so that payloads that members have only claimed cannot push out
- * payloads that the leader has verified.
+ * Each state has its own limit of rows. Otherwise members' unverified reports of replaced payloads could push
+ * out the rows that the leader has verified.
  */
 const rowsMax: { readonly [State in ReplacedState]: number } = {
   doubted: 16,

@@ -1,4 +1,6 @@
-/** `grove_reports`: the newest report of each member, kept for the next start. */
+/**
+ * `grove_reports`: the newest report of each member, stored so that the node still has it after a restart.
+ */
 import type { GroveStore, ReportRow } from '../ports/store.ts';
 import { type Chunks, chunksOf, reportText, withChunks } from '../protocol/index.ts';
 import type { Report } from '../protocol/types.ts';

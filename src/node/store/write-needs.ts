@@ -38,7 +38,7 @@ export type Declared<Table> = {
     : Declared<Table[Name]>;
 };
 
-/** The named write methods of the store's port, each with its declared needs. */
+/** Picks the write methods `Name` from `GroveStore`, and requires each to be declared with `write`. */
 export type Writes<Name extends keyof GroveStore> = Declared<Pick<GroveStore, Name>>;
 
 /**

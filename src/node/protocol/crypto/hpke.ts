@@ -12,8 +12,8 @@ import { concatBytes, hexToBytes } from '@noble/hashes/utils.js';
 import { decodeBase64url, encodeBase64url } from '../encoding/base64.ts';
 
 /**
- * Computes the secret that our own private key shares with an X25519 public key. Returns null for a key of
- * small order.
+ * Computes the shared secret (Diffie-Hellman) of our own private key and an X25519 public key. Returns null
+ * if the public key is of small order.
  */
 export type Agree = (publicKey: Uint8Array) => Uint8Array | null;
 

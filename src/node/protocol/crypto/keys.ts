@@ -81,12 +81,18 @@ export function keyOfSpki(spki: Uint8Array): Result<string, KeyRefusal> {
 }
 
 // g[impl payload.fingerprint]
-/** Lowercase hex SHA-256 of the key's SubjectPublicKeyInfo: the name of the node that holds it. */
+/**
+ * Returns a key's fingerprint, which identifies the node that holds the key. It is the SHA-256 of the key's
+ * SubjectPublicKeyInfo, in lowercase hex.
+ */
 export function fingerprintOfKey(publicKey: string): string {
   return sha256Hex(spkiOfKey(publicKey));
 }
 
-/** The first eight digits: enough to tell nodes apart in a sentence for a person. */
+/**
+ * Shortens a fingerprint to its first eight digits, which is enough to tell nodes apart in messages for
+ * people.
+ */
 export function shortFingerprint(fingerprint: string): string {
   return fingerprint.slice(0, 8);
 }

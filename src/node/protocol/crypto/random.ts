@@ -11,7 +11,7 @@ export type Drawn<Value> = readonly [Value, RandomState];
 
 const warmUpRounds = 15;
 
-/** The state for a seed: any finite number or text. */
+/** Returns the generator's initial state for a seed, which may be any finite number or text. */
 export function seedRandom(seed: number | string): RandomState {
   const text = String(seed);
   let state: RandomState = [
@@ -74,7 +74,7 @@ export function jitter(base: number, fraction: number, state: RandomState): Draw
   return [Math.round(base * (1 - fraction + 2 * fraction * value)), next];
 }
 
-/** FNV-1a over UTF-16 units from a given basis. */
+/** Hashes the text's UTF-16 code units with FNV-1a, starting from the given offset basis. */
 function hashText(text: string, basis: number): number {
   let hash = basis >>> 0;
   for (let index = 0; index < text.length; index += 1) {

@@ -39,11 +39,11 @@ export interface PayloadVerifier {
   sha256(message: Uint8Array): string;
 }
 
-/** A payload's bytes and its hash. */
+/** A payload's canonical bytes, the bytes that are signed, and their hash. */
 export interface PayloadDigest {
-  /** Canonical JSON: what is stored and measured. */
+  /** The payload as canonical JSON. These bytes are stored, and their length counts as the payload's size. */
   readonly canonical: Uint8Array;
-  /** The domain and the canonical JSON: what is signed and hashed. */
+  /** The signature domain followed by the canonical JSON. These bytes are signed and hashed. */
   readonly signedBytes: Uint8Array;
   /** Lowercase hex SHA-256 of the signed bytes. */
   readonly hash: string;

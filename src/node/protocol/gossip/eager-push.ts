@@ -40,8 +40,8 @@ export function pushPayload(turn: Turn, event: PayloadVerified): boolean {
 }
 
 /**
- * Records `offer` as the newest verified payload. Returns false if the payload is not new, which happens when
- * it could not be stored and is verified a second time.
+ * Records `offer` as the newest verified payload. Returns false if the node has already verified this payload
+ * or a later one. For example, a payload that could not be stored is verified a second time.
  */
 function takeOffer(turn: Turn, offer: Offer): boolean {
   const { version } = turn.state.newest;
@@ -64,8 +64,9 @@ export function settleFork(turn: Turn, linkId: string, version: VersionId): void
 
 // g[impl gossip.revocation]
 /**
- * Sends a removed peer the payload that removes it, if the peer has the previous payload or is receiving that
- * one. A peer that was removed before the link opened (`isFormer`) is also sent it when it is further behind.
+ * Sends a peer the payload that removes it from the grove. Normally this happens only if the peer has the
+ * payload just before that one, or is receiving it. A peer that was removed before the link opened
+ * (`isFormer`) gets its removal even if it is further behind.
  */
 export function sendRemoval(turn: Turn, linkId: string, version: VersionId, isFormer: boolean): void {
   const link = turn.link(linkId);
@@ -105,8 +106,8 @@ export function shouldSend(turn: Turn, link: TreeLink, trigger: 'verified' | 'gr
 
 // g[impl removal.sent-nothing-else]
 /**
- * Sends the newest payload over a link. A peer that the payload does not list as a member is never sent it,
- * whichever version that peer claims to have.
+ * Sends the newest payload over a link, but only if the payload lists the peer as a member. It makes no
+ * difference which version the peer claims to have.
  */
 export function sendNewest(turn: Turn, linkId: string): void {
   const link = turn.link(linkId);
@@ -135,9 +136,8 @@ function baseFor({ readsPatches, theirs, sent }: TreeLink, version: VersionId): 
 }
 
 /**
- * Whether the peer relies on this link for its payloads. The link must be eager. While payloads are long, it
- * must also have been grafted or have carried a payload before, because otherwise long payloads are only
- * announced over it.
+ * Whether the peer relies on this link for its payloads, which requires an eager link. For long payloads that
+ * is not enough: they are only announced, unless the link was grafted or has carried a payload before.
  */
 export function feedsPeer(turn: Turn, { theyWant, grafted, sent }: TreeLink): boolean {
   return theyWant === 'version' && (!hasLongPayloads(turn.state) || grafted || sent !== null);
@@ -154,9 +154,9 @@ function isFirstToHave({ claim, links }: TreeState): boolean {
 
 // g[impl leader.recovery]
 /**
- * Whether this node is the leader, and a member has sent it one of its own payloads that it no longer had.
- * The leader does not forward such a payload at once. It stores the payload first, and sends it on with the
- * next round of announcements.
+ * Whether this node is the leader, and is getting back from a member a payload that it once published and has
+ * since lost. The leader does not forward such a payload at once. It stores the payload first, and sends it
+ * on with the next round of announcements.
  */
 function isTakenBack({ claim, fingerprint }: TreeState, event: PayloadVerified): boolean {
   if (claim?.role !== 'leader' || event.fingerprint === fingerprint) return false;
@@ -169,9 +169,10 @@ function staysInGrove({ boot, fingerprint }: TreeLink, { membersRemoved }: Paylo
 }
 
 /**
- * Whether this link's peer delivered the payload, over this link or another one. The boot number has to match
- * too, because a restarted process may have lost the payload. For a payload that was parked before it was
- * applied, only the sender's fingerprint is known and compared.
+ * Whether the payload came from this link's peer, over this link or another one. The boot number, which
+ * identifies the peer's process, has to match too, because a restarted peer may have lost the payload. If the
+ * payload had been parked (held back because its date or number was too far ahead), the boot number is
+ * unknown, and only the fingerprint is compared.
  */
 function hasDelivered(link: TreeLink, { fingerprint, boot }: PayloadVerified): boolean {
   return fingerprint === link.fingerprint && (boot === null || boot === link.boot);

@@ -47,8 +47,8 @@ export interface RouteView {
     readonly linkId: string;
     readonly fingerprint: string;
     /**
-     * The number of hops between the peer and the leader. Null for a peer that has not sent the leader's
-     * newest report.
+     * The number of hops between the peer and the leader. Null if the leader's newest report has not come
+     * from this peer.
      */
     readonly rank: number | null;
     readonly isNextHop: boolean;
@@ -81,16 +81,18 @@ export function treeViewOf({ newest: { version }, delivery, links }: TreeState):
 }
 
 /**
- * Describes the route of reports for the inspector. `holdings` says which version each peer has. It is needed
- * to find the same next hop as the relay, which avoids peers that have stopped announcing versions.
+ * Describes the route that reports take to the leader, for the inspector. `holdings` says which version each
+ * peer has. The report relay avoids peers that have stopped announcing versions, so this function needs
+ * `holdings` to find the same next hop as the relay.
  */
 export function routeViewOf(relay: RelayState, holdings?: Holdings): RouteView {
   const leader = relay.membership?.leaderFingerprint ?? null;
   const hop = nextHopOf(relay, holdings);
   const informed = new Set(informedLinks(relay));
   const handed = relay.routing.handed.filter(({ age }) => age !== 'late');
-  // A member keeps every report that once passed through it, although the author may have chosen another
-  // route since. So a member counts only the reports whose version is at least that of its own report.
+  // Count only the reports that currently pass through this node. A member keeps every report that it once
+  // relayed, even if the author has chosen another route since. So it ignores reports about an older version
+  // than the one in its own report.
   const seqMin = isLeading(relay) ? 0 : (relay.known.get(relay.fingerprint)?.report.seq ?? 0);
   const passing = relay.known.filter((author, { report }) => author !== leader && report.seq >= seqMin);
   return {

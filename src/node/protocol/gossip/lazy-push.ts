@@ -1,7 +1,7 @@
 /**
  * Plumtree's lazy push: announces the stored payload with a `hello`, which is Grove's form of Plumtree's
  * IHAVE. Announcements go out in rounds. During a burst, when payloads follow each other closely, the rounds
- * become rarer and cover fewer links, for as long as the tree needs no repair.
+ * become rarer and cover fewer links. They return to normal as soon as the tree needs a repair.
  */
 
 import { backOffMs } from '../back-off.ts';
@@ -12,9 +12,9 @@ import { isStaying, sameVersion, type TreeLink, type TreeState, treeTimes } from
 import { hasLongPayloads, noVersion, type Turn } from './tree-turn.ts';
 
 /**
- * How many rounds of announcements cover every link after the tree was repaired (`repair`), and after a known
- * peer has linked again (`relink`). The second number is higher, because a peer that had to link again is a
- * sign that more links may break.
+ * During a burst, a round of announcements normally skips some links. This is how many rounds skip none after
+ * the tree was repaired (`repair`), and after a known peer has reconnected (`relink`). The second number is
+ * higher, because a reconnection is a sign that more links may break.
  */
 export const fullRoundsAfter = { repair: 2, relink: 12 };
 
@@ -31,7 +31,9 @@ const steadyLinksMax = 4;
  */
 const quietRoundsMin = 12;
 
-/** Rounds without a repair after which announcements have their longest delay. */
+/**
+ * After this many rounds without a repair of the tree, the delay of announcements has reached its maximum.
+ */
 const quietRoundsMax = quietRoundsMin + Math.ceil(Math.log2(treeTimes.announceMax / treeTimes.announceMin));
 
 /**
@@ -42,7 +44,7 @@ const quietRoundsMax = quietRoundsMin + Math.ceil(Math.log2(treeTimes.announceMa
 const calmRoundsApart = 4;
 
 /**
- * A peer that has let more than this many versions pass without announcing one is assumed to announce seldom.
+ * If a peer's last announcement is more than this many versions old, the peer is assumed to announce seldom.
  */
 const silentVersions = 4;
 
@@ -111,9 +113,9 @@ export function announceAtRest(turn: Turn): void {
 
 // g[impl gossip.burst]
 /**
- * When a burst of payloads seems to have ended, checks that it really has, by repeating the last announcement
- * to one lazy peer. If the burst goes on and only this node's eager link has stopped delivering, the peer
- * answers with its newer version. The check is skipped if such a peer is among the links `justAnnounced`.
+ * When payloads stop arriving, either the burst has ended or this node's eager link has stopped delivering.
+ * To find out which, this repeats the last announcement to one lazy peer, which answers if it has a newer
+ * version. That is unnecessary if a suitable peer was just sent an announcement anyway (`justAnnounced`).
  */
 function probe(turn: Turn, justAnnounced: readonly TreeLink[]): void {
   const { links, newest, isInBurst } = turn.state;
@@ -122,8 +124,9 @@ function probe(turn: Turn, justAnnounced: readonly TreeLink[]): void {
   if (!isInBurst || justAnnounced.some(hasOtherSource)) return;
   const lazy = links.filter(hasOtherSource);
   const silent = lazy.find(({ theirs }) => theirs.seq < newest.version.seq - silentVersions);
-  // When the tree has needed no repair for a long time, announcements are rare, and even a peer that
-  // announced recently may skip this node for many seconds. So any lazy peer is then worth asking.
+  // Prefer a peer that has been silent for several versions. But in a tree that has long been stable,
+  // announcements are so rare that even a peer that announced recently may skip this node for many seconds.
+  // Then any lazy peer is worth asking.
   const probed = silent ?? (isCalm(turn.state) ? lazy[0] : undefined);
   if (probed !== undefined) sayHello(turn, probed.linkId);
 }
@@ -206,9 +209,9 @@ export function sayHello(turn: Turn, linkId: string): void {
 
 // g[impl gossip.one-copy]
 /**
- * Whether asking for an eager link in a hello would make this peer send a duplicate of a long payload. A peer
- * that is ahead treats such a hello as a request for its payload, and this node has already requested that
- * payload from another peer.
+ * Whether a hello that asks for an eager link would cause a second copy of a long payload. That happens if
+ * this peer is ahead, and this node has already requested the payload from another peer. This peer would take
+ * the hello as a request too.
  */
 function wouldSendCopy(turn: Turn, link: TreeLink): boolean {
   const asked = turn.state.search?.asked?.linkId;
@@ -217,8 +220,8 @@ function wouldSendCopy(turn: Turn, link: TreeLink): boolean {
 }
 
 /**
- * Whether the tree has needed no repair for so long that announcements may be delayed. This is never so while
- * payloads are long, because a new link gets a long payload only after an announcement.
+ * Whether the tree has needed no repair for so long that announcements may be delayed. They are never delayed
+ * while payloads are long, because a new link gets a long payload only after an announcement.
  */
 function isCalm(state: TreeState): boolean {
   return state.quietRounds > quietRoundsMin && !hasLongPayloads(state);

@@ -43,8 +43,8 @@ export function openLink(
 // g[impl gossip.fresh]
 /**
  * Chooses whether a new link starts eager or lazy. A link to a new peer starts eager, because that peer may
- * be nearer to the leader. A link to a known peer starts lazy, unless the peer is the leader or delivers this
- * node's payloads, or no peer delivers them at the moment.
+ * be nearer to the leader. A link to a known peer starts lazy, with three exceptions: the peer is the leader,
+ * the peer is this node's current source of payloads, or this node has no source at the moment.
  */
 function firstMode(turn: Turn, fingerprint: string, isKnown: boolean): PushMode {
   const source = turn.source()?.fingerprint;
@@ -101,9 +101,10 @@ function noteHello(turn: Turn, linkId: string, hello: HelloMessage): TreeLink | 
   const link = turn.link(linkId);
   if (link === undefined) return null;
   const claimed = versionFrom(hello.line, hello.our_seq, hello.our_payload_hash);
-  // A hello that asks for payloads counts as a graft in two cases. If the link was lazy, the peer is
-  // requesting a payload that was announced to it. If the hello names the same version as the previous one,
-  // the peer sent it only because it has lost the link that brought its payloads.
+  // Decide whether a hello that asks for an eager link counts as a graft. It does if the link was lazy until
+  // now, because the peer is then requesting a payload that was announced to it. It also does if the hello
+  // names the same version as the peer's previous hello, because the peer sends such a hello only after
+  // losing the link that brought its payloads.
   const isGraft = link.theyWant === 'hello' || (link.boot !== null && link.claimedSeq === claimed.seq);
   const noted = turn.edit(link);
   noted.boot = hello.nonce;
@@ -161,9 +162,10 @@ export function forgetClosedLink(turn: Turn, linkId: string): void {
 
 // g[impl dial.surplus]
 /**
- * Closes the links to a peer that the dial loop considers surplus. They stay open if this node gets its
- * payloads over one of them. They also stay open if the peer gets its payloads from this node, and there is
- * an unused link that could be closed instead.
+ * The dial loop has more links than it wants, and proposes to close those to this peer. This function closes
+ * them, except in two cases:
+ * - This node gets its payloads over one of them.
+ * - The peer gets its payloads from this node, and an unused link could be closed instead.
  */
 export function closeSpareLinks(turn: Turn, fingerprint: string): void {
   const { links, source, search } = turn.state;

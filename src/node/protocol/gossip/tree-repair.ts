@@ -85,7 +85,7 @@ export function endSearch(turn: Turn, arrived: VersionId): void {
     return;
   }
   turn.change({ search: { ...search, announcers } });
-  // The requested payload arrived, and a newer one was announced meanwhile.
+  // A payload has arrived, but a newer one was announced meanwhile, so request that one next.
   if (search.asked !== null && announcers.length > 0) askNextAnnouncer(turn);
 }
 
@@ -121,13 +121,13 @@ export function prune(turn: Turn, linkId: string, seq: number): void {
   const link = turn.link(linkId);
   if (link === undefined) return;
   const twins = links.filter(({ fingerprint }) => fingerprint === link.fingerprint);
-  // Record that the peer has this payload on every link to the same process. This link may be a duplicate
-  // that closes soon. The remaining link would then never learn it, because neither side announces a payload
-  // that both have sent.
+  // The peer has this payload, so record that on all links to the same process, and not only on this link.
+  // This link may be a duplicate that closes soon. The remaining link would never get the information,
+  // because neither side announces a payload that both have sent.
   if (seq === newest.version.seq)
     for (const twin of twins) if (twin.boot === link.boot) turn.noteHeld(twin.linkId, newest.version);
-  // Never prune the link that is to bring the next payload, or one of two links to the same peer. Two such
-  // links carry every payload twice, but the duplicate closes soon.
+  // Never prune the link over which the next payload is expected. Do not prune while there are two links to
+  // the same peer either. They carry every payload twice, but one of them closes soon.
   if (linkId === source || twins.length > 1) return;
   noteRepair(turn);
   wantAnnouncements(turn, linkId);
@@ -135,8 +135,9 @@ export function prune(turn: Turn, linkId: string, seq: number): void {
 
 // g[impl gossip.swap]
 /**
- * Makes the given lazy link eager, because it announced a payload before the eager link delivered that
- * payload. The slower link becomes lazy, unless it is the link to the leader.
+ * Swaps the roles of two links, after a lazy link announced a payload before the eager link delivered it. The
+ * lazy link becomes eager, and the slower link becomes lazy. Nothing changes if the slower link leads to the
+ * leader.
  */
 function swap(turn: Turn, linkId: string): void {
   const { source, claim } = turn.state;
@@ -183,9 +184,9 @@ function wantLater(turn: Turn, linkId: string, push: PushMode): void {
 // g[impl gossip.swap]
 /**
  * Finds a link that seems quicker than the eager link, because it announced the payload before the payload
- * arrived. That is the link that was grafted during the search, or else the first lazy link that announced
- * it. An announcing link that is already eager counts only if it was grafted, because it would otherwise only
- * announce the next long payload too.
+ * arrived. If this node grafted a link to request the payload, only that link is considered. Otherwise the
+ * result is the first lazy link that announced the payload. An eager link that was never grafted does not
+ * count, because it would merely announce the next long payload again instead of sending it.
  */
 function nearerThanSender({ asked, announcers }: Search, arrived: VersionId): Announcer | undefined {
   const ways: readonly Coming[] = asked === null ? ['over-another'] : ['over-another', 'over-either'];

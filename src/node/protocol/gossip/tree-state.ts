@@ -9,11 +9,11 @@ import type { Claim } from '../wire/hello-from.ts';
 /** The newest payload that this node has verified, whether or not it is stored yet. */
 export interface Offer {
   readonly version: VersionId;
-  /** The length of the payload's whole `version` line. */
+  /** The size in bytes of the `version` message that carries the whole payload. */
   readonly lineBytes: number;
   /**
-   * The hash of the previous payload, and the length of the line that patches it into this one. Null if there
-   * is no such patch.
+   * The patch from the previous payload to this one: `base` is the previous payload's hash, and `lineBytes`
+   * is the size of the patch's message. Null if there is no such patch.
    */
   readonly patch: { readonly base: string; readonly lineBytes: number } | null;
 }
@@ -21,18 +21,21 @@ export interface Offer {
 export interface TreeLink {
   readonly linkId: string;
   readonly fingerprint: string;
-  /** The peer's boot number; null until it said hello. */
+  /**
+   * The peer's boot number, a random number that changes each time its process starts. Null until the peer
+   * has said hello.
+   */
   readonly boot: string | null;
   /**
    * The newest payload that the peer is known to have, because the peer named it in a hello or sent it to
    * this node.
    */
   readonly theirs: VersionId;
-  /** The version number that the peer's last hello claimed. */
+  /** The number of the version that the peer named in its last hello. */
   readonly claimedSeq: number;
   /**
-   * Whether the peer wants whole payloads (`version`: the link is eager) or announcements (`hello`: it is
-   * lazy). Each peer chooses this for the payloads it receives.
+   * Whether the peer wants payloads (`version`: the link is eager) or only announcements (`hello`: the link
+   * is lazy). Each end of a link chooses this for the payloads that it receives.
    */
   readonly theyWant: PushMode;
   readonly weWant: PushMode;
@@ -48,13 +51,13 @@ export interface TreeLink {
   readonly readsPatches: boolean;
   /** The last patch could not be applied, so the peer has to send the next payload whole. */
   readonly needsWhole: boolean;
-  /** The last payload we sent. */
+  /** The last payload that this node sent over this link. */
   readonly sent: VersionId | null;
-  /** The payload that our last hello over this link claimed. */
+  /** The payload that this node named in its last hello over this link. */
   readonly announced: VersionId | null;
   /**
-   * No round of announcements has covered this link yet. Such links go first, because a new peer can request
-   * a long payload only after an announcement.
+   * True until a round of announcements has covered this link. A round covers new links first, because a new
+   * peer can request a long payload only after an announcement.
    */
   readonly isNew: boolean;
   /** This link duplicates another link to the same peer, and closes in a moment. */
@@ -92,7 +95,7 @@ export interface Search {
 
 export interface TreeState {
   readonly fingerprint: string;
-  /** The boot number of this node's process. */
+  /** This node's boot number, a random number that changes each time its process starts. */
   readonly boot: string;
   /**
    * A payload whose message has more bytes than this counts as long. A long payload is announced before it is
@@ -102,8 +105,9 @@ export interface TreeState {
   /** The stored payload, which this node names in its hellos. Null while the node is in no grove. */
   readonly claim: Claim | null;
   /**
-   * The newest verified payload. While it is not stored yet, `unlisted` has the members that the stored
-   * payload still lists but a newer one has removed, so that they are not sent it.
+   * The newest verified payload. It is forwarded before it is stored, and during that time the stored list of
+   * members is outdated. `unlisted` names the members that have been removed since, so that the payload is
+   * not sent to them.
    */
   readonly newest: Offer & { readonly unlisted?: readonly string[] };
   /** The open links, in the order in which they were opened. */
@@ -117,22 +121,25 @@ export interface TreeState {
   readonly delivery: { readonly hash: string; readonly fingerprint: string } | null;
   readonly search: Search | null;
   /**
-   * The hashes of payloads that were refused or parked. This node does not request them when a peer announces
-   * them.
+   * The hashes of payloads that this node has refused, or has parked because their date or number is too far
+   * ahead. It does not request them when a peer announces them.
    */
   readonly refused: readonly string[];
   /** Rounds of announcements since a link had to be grafted, pruned or replaced. */
   readonly quietRounds: number;
   /** How many of the next rounds announce over every link, even in a burst. */
   readonly fullRounds: number;
-  /** A round of announcements is due. */
+  /** True while a round of announcements is scheduled. */
   readonly announcing: boolean;
   /**
    * The last scheduled round of announcements is part of a burst, which means that its payload followed the
    * previous one without a pause (see `isRested`).
    */
   readonly isInBurst: boolean;
-  /** No payload was stored for some time, and the stored payload has been announced to every peer. */
+  /**
+   * True if no payload was stored for some time, and the announcements that the rounds had skipped have been
+   * sent.
+   */
   readonly isRested: boolean;
   /** The process has just started after a crash, in which it may have lost its newest payload. */
   readonly isRecovering: boolean;
@@ -140,8 +147,8 @@ export interface TreeState {
 
 export type TreeEvent =
   /**
-   * A link has opened, and no hello has come over it yet. `isKnown` says that the peer has had a link to this
-   * process before, or still has one.
+   * A link has opened, and no hello has come over it yet. `isKnown` is true if this node has had another link
+   * to the same peer since its own start, or still has one.
    */
   | {
       readonly type: 'link.opened';
@@ -175,8 +182,8 @@ export type TreeEvent =
       readonly isFormer?: boolean;
     }
   /**
-   * A payload was verified. `linkId` and `boot` are null for our own payload, and for one that had been
-   * parked.
+   * A payload was verified. `linkId` and `boot` identify the link and the process that delivered it. They are
+   * null if this node published the payload, or had parked it because its date or number was too far ahead.
    */
   | {
       readonly type: 'payload.verified';
@@ -187,13 +194,16 @@ export type TreeEvent =
       readonly membersRemoved: readonly string[];
     }
   | { readonly type: 'payload.stored'; readonly claim: Claim; readonly lineBytes: number }
-  /** The link delivered a payload that was stored already, and is pruned. */
+  /**
+   * The link delivered a duplicate of a payload that this node has already stored. The tree prunes such a
+   * link.
+   */
   | { readonly type: 'payload.copied'; readonly linkId: string; readonly seq: number }
   /** The peer has a different payload with the same number as ours (a fork), and this node keeps its own. */
   | { readonly type: 'payload.forked'; readonly linkId: string; readonly version: VersionId }
   | { readonly type: 'payload.refused'; readonly hash: string }
   | { readonly type: 'refusal.forgotten'; readonly hash: string }
-  /** A patch arrived over this link, and its base payload is missing here. */
+  /** A patch arrived over this link, but this node lacks the payload to which the patch applies. */
   | { readonly type: 'patch.unreadable'; readonly linkId: string }
   | { readonly type: 'grove.left' }
   | { readonly type: 'announcements.due' }
@@ -248,18 +258,24 @@ export const treeTimes = {
    */
   rest: 1_500,
   /**
-   * This long after the time `rest` has passed, the stored payload is announced even to the peers that
-   * already have it.
+   * The delay between the end of a burst (see `rest`) and a last announcement of the stored payload. That
+   * announcement goes even to the peers that already have the payload.
    */
   tellAll: 3_000,
-  /** A payload is requested this long after its announcement if no eager link delivered it. */
+  /**
+   * How long this node waits for an announced payload to arrive over an eager link, before it requests the
+   * payload.
+   */
   search: 18,
   /**
    * After this node has requested a payload from a peer, the peer has this long to start sending it. Then the
    * next peer that announced the payload is asked.
    */
   answer: 2_000,
-  /** By this time after a crash, a running peer has sent any payload that this node lost in the crash. */
+  /**
+   * How long a node counts as recovering after it has restarted from a crash. Within this time, a running
+   * peer will have sent any payload that the node lost in the crash.
+   */
   recovery: 60_000,
 };
 

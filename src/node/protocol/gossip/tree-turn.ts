@@ -43,7 +43,7 @@ export class Turn {
     if (link !== undefined) Object.assign(this.edit(link), changes);
   }
 
-  /** Replaces the link by a copy, which the caller changes. */
+  /** Replaces the link in this turn's state with a copy, and returns the copy for the caller to change. */
   edit(link: TreeLink): Writable<TreeLink> {
     const copy = { ...link };
     this.state.links = this.state.links.map((known) => (known === link ? copy : known));

@@ -1,4 +1,7 @@
-/** Which addresses are useless beyond a NAT, and what an operator is told when a node cannot be dialled. */
+/**
+ * Recognises addresses that cannot be reached from outside a NAT, and has the advice for an operator whose
+ * node cannot be dialled.
+ */
 import { parseAddress } from '../dialling/address.ts';
 
 export const natWaysOut =
@@ -11,7 +14,7 @@ export const natWaysOut =
 const privateIp =
   /^(?:10\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.|f[cd][0-9a-f]{2}:)/;
 
-/** Whether the address leads to its machine only from the same site. False for a name. */
+/** Whether the address can be reached only from within its own site. A host name never counts as private. */
 export function isPrivateAddress(text: string): boolean {
   const address = parseAddress(text);
   return address !== null && (address.kind !== 'unicast' || privateIp.test(address.ip));
@@ -19,8 +22,8 @@ export function isPrivateAddress(text: string): boolean {
 
 /**
  * Whether an inbound link from `source` may have passed through a NAT mapping that this node opened with an
- * earlier dial. A restarted hub can get through that way, so such a link does not prove that this node can be
- * dialled.
+ * earlier dial. For example, a hub that has restarted can reach the node through such a mapping. So the link
+ * does not prove that others can dial this node.
  */
 export function mayHavePassedNat(source: string, ownAddresses: readonly string[]): boolean {
   return !isPrivateAddress(source) && ownAddresses.every(isPrivateAddress);

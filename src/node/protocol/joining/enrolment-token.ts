@@ -12,7 +12,7 @@ import type { Result } from '../types.ts';
 import { compactPaste, decodeInvite, encodeInvite, type Invite, invitePrefix, pastedMax } from './invite.ts';
 
 export interface EnrolmentToken {
-  /** 64 hex digits: proves to the leader that the bearer may join. */
+  /** The secret, as 64 hex digits. It proves to the leader that whoever has the token may join. */
   readonly secret: string;
   /**
    * The invite inside the token. It has the addresses to dial, the leader's fingerprint and key, and the
@@ -38,7 +38,8 @@ export function encodeEnrolmentToken({ secret, invite }: EnrolmentToken): string
 
 // g[impl enrolment.token]
 /**
- * Finds the token in what somebody pasted or saved. The reason of a refusal is a sentence for the operator.
+ * Finds the token in a text that somebody pasted or saved. If there is no valid token, the error is a
+ * sentence for the operator.
  */
 export function decodeEnrolmentToken(text: string): Result<EnrolmentToken, string> {
   const compact = text.length > pastedCharactersMax ? '' : compactPaste(text);

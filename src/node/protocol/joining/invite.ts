@@ -73,8 +73,8 @@ export function encodeInvite(invite: Invite): string {
 
 // g[impl payload.invite] g[impl payload.invite-found]
 /**
- * Finds the invitation in what an operator pasted: a mail, a chat, the whole line that `grove invite`
- * printed.
+ * Finds the invite in a text that an operator pasted, such as a mail, a chat message or the whole line that
+ * `grove invite` printed.
  */
 export function decodeInvite(text: string): InviteResult {
   if (text.length > pastedCharactersMax)

@@ -11,21 +11,21 @@ export interface RejoinRoute {
   readonly groveId: string;
   readonly isRevoked: boolean;
   /**
-   * The fingerprint that the node trusts as the leader's when it rejoins. It is that of the grove's first
-   * leader, from which every later leader can be verified. After a takeover with the recovery key, it is that
-   * of the current leader.
+   * The fingerprint that the node trusts when it rejoins. Normally this is the grove's first leader, because
+   * every later leader can be verified from that key. After a takeover with the recovery key, it is the
+   * current leader.
    */
   readonly leaderFingerprint: string;
   readonly leaderKey: string | null;
   readonly recoveryKey: string | null;
   /**
-   * The fingerprint of the key that founded the grove. Together with `groveId`, it identifies the grove's
-   * `GroveFloor`.
+   * The fingerprint of the grove's founder, or of the recovery key after a recovery. Together with `groveId`,
+   * it identifies the grove's `GroveFloor`.
    */
   readonly beginner: string;
   /**
-   * The newest version that the node has stored. `line` is its term chain, under the name that the recovery
-   * file uses.
+   * The newest version that the node has stored. `line` is that version's term chain. The field has this name
+   * because the recovery file uses it.
    */
   readonly confirmed: { readonly seq: number; readonly line?: string; readonly createdAt: string };
   /** The members to dial, best first. */
@@ -35,7 +35,10 @@ export interface RejoinRoute {
    * unable to dial any member itself, and has to wait until one dials it.
    */
   readonly callers: readonly string[];
-  /** Whether the confirmed version lists another node. Absent in a recovery file of 0.5.0. */
+  /**
+   * Whether the version in `confirmed` lists a member other than this node. A recovery file of release 0.5.0
+   * lacks this field.
+   */
   readonly hasPeers?: boolean;
   /** The version of the backup, if the node was restored from one. */
   readonly backupSeq?: number;

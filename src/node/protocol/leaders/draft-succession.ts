@@ -1,6 +1,7 @@
 /**
- * Drafts changes of the present or next leader. A leader signs the grants of its standbys. A standby, a
- * former leader, or a node with a signed recovery can begin the next term.
+ * Drafts the changes that decide who leads the grove, now or next. A leader signs grants, which permit its
+ * standbys to take over. The next term can be begun by a standby, by a former leader, or by a node that has a
+ * grant from the recovery key.
  */
 
 import { assert } from '../assert.ts';
@@ -28,7 +29,7 @@ import type {
 } from '../types.ts';
 import { chainHash, type GrantSigner, recoveryBytes, signGrant, successionOf } from './terms.ts';
 
-/** The key of the node that publishes. */
+/** Signs with the key of the node that publishes the change. */
 export interface TermsSigner extends GrantSigner {
   readonly publicKey: string;
   readonly fingerprint: string;
@@ -143,8 +144,8 @@ function handOver(
 
 // g[impl terms.one-hand-over]
 /**
- * Refuses a hand-over while another one is pending. Both chosen members would have the top rank, 0, and each
- * would become leader. When they met, the one with the smaller fingerprint would win.
+ * Refuses a hand-over while another one is pending. Otherwise both chosen members would have the top rank, 0,
+ * and each would become leader. Once the two were linked, the one with the smaller fingerprint would win.
  */
 function refuseSecondHandOver(current: Payload, { leader_fp, recovery }: Standby): Refused {
   const label = shownMember(current, leader_fp);
@@ -176,9 +177,9 @@ function nameRecoveryKey(current: Payload, key: string, signer: TermsSigner): Su
 }
 
 /**
- * Adds the recovery key, and withdraws and renews all grants. Otherwise a standby that does not know the key
- * could have taken over with an old grant, and its payloads would win although members that know the key
- * refuse them.
+ * Adds the recovery key, and replaces all grants with new ones. A standby that has not learned of the key may
+ * take over with its old grant, and members that know the key refuse that standby's payloads. If the old
+ * grant stayed valid, those payloads would nevertheless rank as the newest.
  */
 function withRecoveryKey(current: Payload, key: string, signer: TermsSigner): Succession {
   return { ...reissued(current, current.standby ?? [], signer), recovery_key: key };
@@ -195,8 +196,8 @@ function takeOver(
     const wrong = recoveryProblem(current, own, recovery, signer);
     if (wrong !== null) return wrong;
     // g[impl recovery.standbys]
-    // Drop the standbys that another leader named, because that leader's key may be the stolen one that this
-    // recovery ends.
+    // A recovery keeps the standbys only if this node is the leader that named them. Another leader's key may
+    // have been stolen, and be the very reason for this recovery.
     const standby = current.leader_fp === own ? (current.standby ?? []) : [];
     return recover({ ...current, standby }, recovery, after ?? baseOf(current), signer);
   }
@@ -248,8 +249,8 @@ function takeBackHandOver(current: Payload, signer: TermsSigner, now: number): S
   const [first] = current.standby ?? [];
   if (current.now !== true || first === undefined) return { ok: true, value: null };
   const until = (parseTimestamp(current.created_at) ?? 0) + handOverMs;
-  // If the hand-over is dated in the future, the clock has been set back. Skip the wait in that case, so that
-  // it cannot last longer than `handOverMs`.
+  // A hand-over can be withdrawn only after `handOverMs`. But if it is dated in the future, the clock has
+  // been set back. Skip the wait in that case, so that it never lasts longer than `handOverMs`.
   if (now < until && now >= until - handOverMs) {
     return refuse(
       'operation_in_progress',
@@ -311,14 +312,15 @@ function grantFor(
 }
 
 /**
- * Returns the leader's chain of terms. The founder's payloads may leave the chain out, but those with
- * standbys include it, because a standby's chain begins with it.
+ * Returns the leader's chain of terms. The founder's payloads may have no `terms`, and the chain is then the
+ * founder's term alone. A payload with standbys has to include the chain, because a standby that takes over
+ * extends it.
  */
 function chainOf({ terms }: Payload, { publicKey }: TermsSigner): Terms {
   return terms ?? [{ leader_key: publicKey }];
 }
 
-/** Begins a new chain with a grant of the recovery key. */
+/** Begins a new chain of terms, whose first term is granted by the recovery key. */
 function recover(current: Payload, { number, grant }: Recovery, after: VersionId, signer: TermsSigner) {
   return begun(current, [{ recovery: number, leader_key: signer.publicKey, grant, after }], null, signer);
 }
@@ -330,8 +332,8 @@ function recover(current: Payload, { number, grant }: Recovery, after: VersionId
  */
 const baseOf = memoized((current: Payload): VersionId => {
   const json = toJson(current);
-  // `printPayload` is the quick way to the canonical bytes, because it copies most of them from the payload
-  // that was printed last.
+  // Get the canonical bytes from `printPayload`. It is fast, because it copies most of them from the payload
+  // that it printed last.
   rememberCanonical(json, printPayload(json));
   return { seq: current.seq, hash: digestPayload(json).hash };
 });
@@ -343,7 +345,10 @@ function candidateProblem(current: Payload, fingerprint: string): Refused | null
   return refusalOf('no-member', fingerprint);
 }
 
-/** The lowest number with which a recovery ends the present chain of terms. */
+/**
+ * Recoveries are numbered. Returns the lowest number that a new recovery needs in order to replace the
+ * present chain of terms.
+ */
 export function nextRecovery({ terms }: Succession): number {
   return (terms?.[0].recovery ?? -1) + 1;
 }

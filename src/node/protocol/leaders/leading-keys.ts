@@ -48,8 +48,8 @@ export function leadingRights(
   const termChain = termChainOf(payload);
   const rights = new Map<string, LeadingRight>();
   for (const grant of earlier) {
-    // If the chain already had the maximum number of leaders, using the grant would make it too long to
-    // parse, so that grant cannot win.
+    // Check that the resulting chain can be parsed. If the grant was given on a chain that already had the
+    // maximum number of leaders, the result is too long, and the grant cannot win.
     const wins =
       parseTermChain(grant.termChain) !== null && compareTermChains(grant.termChain, termChain) > 0;
     if (wins) rights.set(grant.fingerprint, 'earlier-grant');

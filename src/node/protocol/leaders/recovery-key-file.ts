@@ -1,12 +1,12 @@
 /**
- * The text that keeps a grove's recovery key: a file or a sheet of paper, written by the command line and by
- * the page.
+ * The text in which an operator keeps a grove's recovery key, in a file or on paper. Both the command line
+ * and the inspector write it.
  */
 import { isHex } from '../encoding/hex.ts';
 
 const keyPrefix = 'grove-recovery:';
 
-/** `seed` is the key's secret, as 64 hex digits. */
+/** Builds the text of a recovery key file. `seed` is the key's secret, as 64 hex digits. */
 export function recoveryKeyFileText(seed: string): string {
   return [
     '# The recovery key of a grove. Whoever has it can make any member its leader, whatever happened to the one before:',

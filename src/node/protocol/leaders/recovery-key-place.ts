@@ -5,11 +5,11 @@
  * is lost before the operator has taken the key off it, the next leader must know that nobody has the key.
  * The payload does not record where the key is.
  *
- * The solution: every node keeps its own note. If the key first appears in the same payload as a new grant,
- * the leader must have made it. A node that joined later or missed versions learns where the key is from the
- * leader's report. The leader in turn learns that the key was taken off a node from that node's report. Once
- * the note says that the key is out, it never changes back, so a delayed report cannot raise the problem
- * again.
+ * The solution: every node keeps its own record of where the key is. If the key first appears in the same
+ * payload as a new grant, the leader must have made it. A node that joined later or missed versions learns
+ * where the key is from the leader's report. When the operator takes the key off a node, that node reports it
+ * to the leader. Once a node has recorded that the key was taken off (`out`), that record is final, so a
+ * delayed report cannot raise the problem again.
  */
 
 import { isFingerprint } from '../encoding/ids.ts';
@@ -17,9 +17,12 @@ import { leaderAndStandbys } from '../payload/member-list.ts';
 import type { Json, Payload } from '../types.ts';
 
 /**
- * Where the recovery key is: `out` if it has left the node that made it, or else on the node `keeper`. It is
- * `unknown` if this node joined after the key was made, and has not learned where it is. This is a type,
- * because an interface would not count as JSON.
+ * Where the recovery key is:
+ * - `out`: it has left the node that made it.
+ * - `{ keeper }`: it is still on the node with this fingerprint.
+ * - `unknown`: this node joined after the key was made, and has not learned where it is.
+ *
+ * This is a type alias, because an interface would not be assignable to the JSON type.
  */
 export type RecoveryKeyPlace = 'out' | 'unknown' | { readonly keeper: string };
 
@@ -42,8 +45,8 @@ export function hasUsedRecoveryKey({ terms, standby = [] }: Payload): boolean {
 
 // g[impl terms.key-place]
 /**
- * Updates this node's note of where the recovery key is with what a report of `author` said. `makers` are the
- * nodes that may have led when the key was made.
+ * Returns where the recovery key is, after a report from `author`. `noted` is what this node believed so far,
+ * and `said` is what the report says. `makers` are the nodes that may have led when the key was made.
  */
 export function placeAfterReport(
   noted: RecoveryKeyPlace,

@@ -1,7 +1,7 @@
 /**
- * Detects that the key of a removed member has become the leader. Members have to accept such a leader,
- * because they cannot tell whether it is a thief, or the rightful leader whom a thief had removed. So they
- * accept it and raise an alarm, which only the operator's recovery key ends.
+ * Detects that a removed member has become the leader. It may be a thief, or it may be the rightful leader,
+ * whom a thief had removed. Members cannot tell which, so they accept the new leader and raise an alarm. Only
+ * the operator's recovery key ends that alarm.
  */
 import { fingerprintOfKey } from '../crypto/keys.ts';
 import type { Payload } from '../types.ts';
@@ -26,7 +26,8 @@ export interface RemovedLeader {
   readonly removedAtSeq: number;
   /**
    * True if the removed leader may have made the recovery key, or if the grove had no recovery key when it
-   * took over. A later recovery may then be its own work, and so does not end the alarm.
+   * took over. The removed leader could then carry out a recovery itself, so a later recovery does not end
+   * the alarm.
    */
   readonly mayHaveRecoveryKey: boolean;
   /**
@@ -55,14 +56,14 @@ interface RemovalMemory {
   readonly alarm: RemovedLeader | null;
   /** The number of the payload that removed this key; undefined for a key that is not removed. */
   removedAtSeq(fingerprint: string): number | undefined;
-  /** Null in a grove without a recovery key. */
+  /** Which leaders may have made the recovery key. Null in a grove without a recovery key. */
   keyOrigin(): RecoveryKeyOrigin | null;
 }
 
 // g[impl removal.key-leads]
 /**
- * Returns the alarm about a removed leader that holds after `next` has replaced `current`, or null if there
- * is none.
+ * Decides whether there is an alarm about a removed leader, now that `next` has replaced `current`. Returns
+ * the existing alarm, a new one, or null.
  */
 export function removedLeaderAfter(
   current: Payload,
@@ -76,9 +77,10 @@ export function removedLeaderAfter(
     const removedAtSeq = memory.removedAtSeq(fingerprint);
     if (removedAtSeq === undefined) continue;
     const origin = memory.keyOrigin();
-    // If the grove's first leader made the recovery key, the operator is assumed to have the key. The
-    // exception is a recovery on that same node, which is suspicious unless a standby had taken the grove
-    // from it.
+    // Decide whether the recovery key can be trusted although this removed member may have made it. If the
+    // member was the grove's first leader, the key is assumed to be with the operator. The exception is when
+    // that member has just returned to power with the recovery key. That is suspicious, unless a standby had
+    // taken the grove from it.
     const isOperators = origin?.first === fingerprint && (!isRecovery || wasTakenFrom(fingerprint, current));
     const mayHaveRecoveryKey = origin === null || (origin.leaders.includes(fingerprint) && !isOperators);
     const label = next.members.find(({ fp }) => fp === fingerprint)?.label ?? null;
@@ -87,7 +89,10 @@ export function removedLeaderAfter(
   return null;
 }
 
-/** Whether this leader's successor took the grove over, and was not handed it. A hand-over has rank 0. */
+/**
+ * Whether this leader lost the grove through a takeover, and not through a hand-over. In a hand-over, the
+ * successor's grant has rank 0.
+ */
 function wasTakenFrom(fingerprint: string, current: Payload): boolean {
   const successor = current.terms?.[chainOf(current).lastIndexOf(fingerprint) + 1];
   return successor !== undefined && 'rank' in successor && successor.rank > 0;
@@ -104,8 +109,8 @@ function hasEnded(
 
 /**
  * Returns the leaders in the chain of `next` that came to power without a grant from the leader of `current`.
- * Leaders that descend from such a grant raise no alarm, because the leader of `current` may have invited a
- * removed key again.
+ * Only they can raise an alarm. A successor that the leader of `current` has chosen, directly or through
+ * later grants, is trusted, because that leader may have invited a removed key again.
  */
 function usurpers(current: Payload, next: Payload): readonly string[] {
   const shared = sharedTerms(current, next);

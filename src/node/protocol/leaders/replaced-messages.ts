@@ -1,4 +1,7 @@
-/** The messages with which members tell their leader of a replaced payload: `replaced` and `set-aside`. */
+/**
+ * The messages `replaced` and `set-aside`. With them a member tells its leader that a payload was replaced by
+ * one that may lack its changes.
+ */
 
 import { type PayloadVerifier, signatureDomains, signBytes, signedBytes } from '../crypto/signing.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
@@ -17,7 +20,10 @@ const memberSteps = ['asked', 'held', 'told'] as const;
 const leaderSteps = ['wanted', 'undone', 'settled'] as const;
 
 // g[impl message.replaced]
-/** Null for a malformed message; `unknown` for a step of a newer program. */
+/**
+ * Reads a `replaced` message. Returns null if it is malformed, and `unknown` if its step was added by a newer
+ * release.
+ */
 export function readReplaced(value: JsonObject): ReplacedMessage | 'unknown' | null {
   const { seq, hash, left_out, signature } = value;
   if (typeof value.step !== 'string') return null;
@@ -30,7 +36,7 @@ export function readReplaced(value: JsonObject): ReplacedMessage | 'unknown' | n
   return { type: 'replaced', step, seq, hash, left_out, signature };
 }
 
-/** Null for a malformed message. */
+/** Reads a `set-aside` message. Returns null if it is malformed. */
 export function readSetAside({ payload, signature, leader_key }: JsonObject): SetAsideMessage | null {
   if (!isObject(payload) || !isHex(signature, 64) || !isHex(leader_key, 32)) return null;
   return { type: 'set-aside', payload, signature, leader_key };
@@ -47,8 +53,9 @@ export function signVerdict(
 }
 
 /**
- * Whether the leader signed the verdict. Only the leader may end a claim about a replaced payload, because
- * the member that replaced the payload could otherwise silence the claim.
+ * Whether the leader signed the verdict, which is its answer to a member's claim that a payload was replaced.
+ * The signature is required because otherwise the member that replaced the payload could forge an answer, and
+ * so silence the claim.
  */
 export function isVerdictOf(
   leaderKey: string,

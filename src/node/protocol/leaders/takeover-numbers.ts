@@ -14,7 +14,8 @@ const gapStep = 1_000;
  */
 export function numbersLeftOut(current: Payload, change: Change, own: string | undefined): number {
   const { leader_fp, standby = [], now = false } = current;
-  // A leader that withdraws its hand-over does not know what the next leader has published.
+  // Withdrawing a hand-over skips numbers too, because the leader does not know what its chosen successor has
+  // published in the meantime.
   const withdraws = now && change.kind === 'standby' && !change.add;
   if (change.kind !== 'take-over' && !withdraws) return 0;
   const rightful = now ? standby[0]?.leader_fp : leader_fp;
@@ -34,8 +35,8 @@ export function hasRoomForGap(before: number, after: number): boolean {
 }
 
 /**
- * Whether no version seems to have been published between two numbers. This is not proof, because a node may
- * have missed exactly as many versions as a takeover skips.
+ * Whether version `after` seems to follow `before` directly, allowing for the numbers that a takeover skips.
+ * This is not proof, because a node may have missed exactly as many versions as a takeover skips.
  */
 export function isNextSeq(before: number, after: number): boolean {
   return after > before && (after - before - 1) % gapStep === 0;

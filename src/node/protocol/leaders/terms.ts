@@ -36,7 +36,7 @@ import { formatTermChain, type TermChainStep, versionFrom } from '../payload/pay
 import { afterWithoutRetries } from '../payload/retries.ts';
 import type { Json, JsonObject, NextTerm, Result, Succession, Terms, VersionId } from '../types.ts';
 
-/** A malformed field of the succession. */
+/** Describes a malformed field among a payload's fields about terms and standbys. */
 interface MalformedField {
   readonly field: string;
   readonly problem: string;
@@ -150,7 +150,10 @@ export function versionOf(succession: Succession, seq: number, hash: string): Ve
 
 /** The pinned keys from which a node verifies the right to lead. */
 export interface TermsPins {
-  /** Fingerprint of the founder; null once a recovery began the chain anew, and for a node that joins. */
+  /**
+   * The fingerprint of the grove's founder. It is null after a recovery has begun a new chain, and on a node
+   * that is still joining.
+   */
   readonly founder: string | null;
   /** The public recovery key as 64 hex digits, or null while none is known. */
   readonly recoveryKey: string | null;
@@ -164,8 +167,9 @@ export function pinsOf(leaderFingerprint: string, { terms, recovery_key }: Succe
 }
 
 /**
- * Returns the payload from which the leaders of `next` branched off, by a takeover or by withdrawing grants.
- * Returns null if `next` does not branch from `current`, or if the branch point is unknown.
+ * Returns the last payload that `next` builds on before it branches off from `current`. A branch begins when
+ * a new leader takes over, or when a leader withdraws its grants. Returns null if `next` does not branch off,
+ * or if the branch point is unknown.
  */
 export function branchedFrom(current: Succession, next: Succession): VersionId | null {
   const ours = current.terms ?? [];
@@ -177,8 +181,8 @@ export function branchedFrom(current: Succession, next: Succession): VersionId |
   }
   if (isAcrossRecovery(current, next)) return null;
   // `next` has no new leader, so it branches off only if its leader has withdrawn grants, which raises
-  // `issue`. If `current` has a successor to that leader, compare with the issue of the successor's grant,
-  // and otherwise with the issue of `current`.
+  // `issue`. The earlier value of `issue` is normally that of `current`. But if this leader already has a
+  // successor in `current`, it is the one in the successor's grant.
   const { issue = 1 } = (ours[next.terms?.length ?? 1] as NextTerm | undefined) ?? current;
   return (next.issue ?? 1) > issue ? (next.after ?? null) : null;
 }
@@ -192,8 +196,8 @@ function isSameTerm(left: Terms[number], right: Terms[number]): boolean {
 }
 
 /**
- * Returns the fingerprints that identify a grove: its founder's and its recovery key's. After a recovery only
- * the recovery key's is left.
+ * Returns the fingerprints that identify a grove: those of its founder and of its recovery key. After a
+ * recovery, it returns only that of the recovery key.
  */
 export function beginnersOf(leaderFingerprint: string, succession: Succession): readonly string[] {
   const { founder, recoveryKey } = pinsOf(leaderFingerprint, succession);
@@ -213,8 +217,9 @@ export function verifyTerms(groveId: string, terms: Terms, pins: TermsPins, veri
     if (pins.founder !== null && fingerprintOfKey(first.leader_key) !== pins.founder) return false;
   } else if (pins.founder !== null || pins.recoveryKey !== null) {
     // g[impl recovery.join-by-address]
-    // A node that joins by address has pinned neither key, and skips this check. The leader that its operator
-    // named is in the chain, and vouches for the chain's start.
+    // Verify the recovery's grant with the pinned recovery key. A node that joins by address has no pinned
+    // key, and skips this check. It relies on the leader that its operator named, which must be in the chain
+    // and so vouches for the chain's start.
     const { recovery, leader_key, grant } = first;
     const signed = recoveryBytes({ groveId, recovery, leaderFingerprint: fingerprintOfKey(leader_key) });
     if (pins.recoveryKey === null || grant === undefined || !verify(grant, signed, pins.recoveryKey))

@@ -1,6 +1,6 @@
 /**
- * The members, params and secrets that a recovery, or a grove that is founded again, takes from an earlier
- * payload.
+ * Prepares the members, params and secrets of an earlier payload for reuse, in a recovery or when a grove is
+ * founded again.
  */
 import { levelsOfMembers } from '../levels/level-members.ts';
 import { mapTrials, withLevels } from '../levels/places.ts';

@@ -1,4 +1,4 @@
-/** Reads the state for the recovery file from the database. */
+/** Reads from the database the state that goes into the node's recovery file. */
 
 import { healingNote, rejoinRouteNote } from '../../ports/index.ts';
 import type { AddressRow, PayloadInForce, PeerRow } from '../../ports/store.ts';
@@ -40,8 +40,8 @@ export function recoveryStateOf(store: NodeStore, hasToken = false): RecoverySta
     machineId: store.recording.machineId(),
     healing,
   };
-  // Fields that change often come last, because a change of length shifts all later bytes, whose blocks must
-  // then be rewritten.
+  // Put the fields that change often last. When a field's length changes, all later bytes of the recovery
+  // file shift, and their disk blocks have to be rewritten.
   return { ...(store.extension?.recoveryState(store, own) ?? own), ...(place ?? { is: 'enrolling' }) };
 }
 

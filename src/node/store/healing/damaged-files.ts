@@ -8,8 +8,8 @@ const damagedDirectory = 'damaged';
 const healedName = `${databaseName}.healed`;
 
 /**
- * The directories for damaged databases. When all are in use, the newest copy is overwritten, because the
- * oldest copy is the most complete.
+ * The directories that keep damaged databases, one in each. When all are in use, the newest damaged database
+ * is overwritten, because the oldest one is the most complete.
  */
 const places = [damagedDirectory, join(damagedDirectory, '2'), join(damagedDirectory, '3')] as const;
 

@@ -1,7 +1,7 @@
 /**
- * Manages the space inside a database and its write-ahead log. The table `reserve` holds only zeros, and
- * keeps pages for the time when the disk is full. It is not part of the schema, because only members create
- * it.
+ * Manages the space inside a database and its write-ahead log. The table `reserve` holds only zeros. It
+ * occupies pages that can be released for real data when the disk is full. The table is not part of the
+ * schema, because only members create it.
  */
 import { statSync } from 'node:fs';
 import type { SqlConnection } from '../database.ts';
@@ -16,7 +16,10 @@ export interface DatabaseSpace {
    * the file system.
    */
   hasOutgrownFile(): boolean;
-  /** Writes one page without changing it. Throws when the log has no room. */
+  /**
+   * Tests whether a write would succeed, by rewriting one page with the same content. Throws when the
+   * write-ahead log has no room.
+   */
   probeWrite(): void;
   /** Size of the free pages, which any write may use. */
   freeBytes(): number;

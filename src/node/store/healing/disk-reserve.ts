@@ -2,15 +2,15 @@
  * Disk space that a member holds back, so that it can still store and run the app that cleans up a full disk.
  * The reserve has two parts.
  *
- * First, the database and its write-ahead log are larger than their content. Freeing blocks when the disk is
- * full would not help the node, because ext4 gives its last 5 % only to root. The database holds its spare
- * pages in a table until the disk is full, so that ordinary versions do not use them up. The log can be
- * reused only after its pages were copied into the database file, so that file is grown soon whenever the log
- * has new pages for it.
+ * First, the database and its write-ahead log are kept larger than their content. The node needs this space
+ * inside its own files: blocks that it freed on a full disk would be of no use to it, because ext4 gives its
+ * last 5 % only to root. A table occupies the database's spare pages until the disk is full, so that ordinary
+ * versions do not use them up. The log can be reused only after its pages were copied into the database file.
+ * So whenever the log has pages that make that file grow, they are copied soon.
  *
- * Second, the file `reserve` is shrunk to make room for the files of apps, which the helper writes as root.
- * Half of it is freed at a time, because the program that filled the disk may take each freed byte within
- * seconds.
+ * Second, there is a file named `reserve`. On a full disk it is shrunk to make room for the files of apps,
+ * which the helper writes as root. Only half of it is freed at a time, because the program that filled the
+ * disk may take each freed byte within seconds.
  */
 import { randomBytes } from 'node:crypto';
 import { constants, lstatSync, statfsSync, truncateSync } from 'node:fs';
@@ -30,7 +30,10 @@ const reserveBytesMax = 8 * mebibyte;
 const roomBytesMin = mebibyte;
 /** Enough room for the index of SQLite's log, or for the files of a small app. */
 const smallFilesBytes = 128 * 1_024;
-/** The size of the free pages that are kept for small writes between two checks of the disk. */
+/**
+ * How many bytes of free pages the database keeps, for the small writes that happen between two checks of the
+ * disk.
+ */
 const freePagesBytes = 64 * 1_024;
 /** Below this much free space, the disk may fill up before the next periodic check. */
 const lowDiskBytes = 1_024 * mebibyte;
@@ -44,8 +47,9 @@ export class DiskReserve {
   readonly #directory: string;
   readonly #path: string;
   /**
-   * The disk's unused bytes at which half of the space that the reserve file last freed has been taken again.
-   * While more than this is unused, root still has room, so freeing more would not help.
+   * Keeps the node from shrinking the reserve file again too soon. After each shrinking, this is set to the
+   * number of unused bytes that the disk will have once half of the freed space is taken. While more bytes
+   * are unused, root still has room, so freeing more would not help.
    */
   #takenAtBytes = Number.POSITIVE_INFINITY;
 
@@ -126,9 +130,9 @@ export class DiskReserve {
 
   /**
    * If the disk lacks the space for a new version, frees pages inside the database. The version needs twice
-   * its size, because it is stored both in the membership and in the history. Once the reserved pages are
-   * used up, old versions are deleted. They would otherwise block the version that brings an app to clean up
-   * the disk.
+   * its size, because it is stored both in the membership and in the history. The reserved pages are used
+   * first, and then old versions are deleted. Otherwise the history could leave no room for the very version
+   * that brings an app to clean up the disk.
    */
   makeRoomFor(database: DatabaseSpace, { canonical, receivedAt }: PayloadCommit): void {
     const bytes = 2 * canonical.length + smallFilesBytes;
@@ -139,7 +143,10 @@ export class DiskReserve {
     });
   }
 
-  /** Whether the database cannot grow, and needs its remaining free pages for versions and apps. */
+  /**
+   * Whether space is so short that the database cannot grow, and its remaining free pages must be saved for
+   * versions and apps.
+   */
   isScarce(database: DatabaseSpace): boolean {
     return (
       !this.takesSmallFiles() &&
@@ -148,8 +155,8 @@ export class DiskReserve {
   }
 
   /**
-   * Grows the reserve file, on another thread. It stops early if the file would become larger than the space
-   * that stays free. Rejects with the errors of the file system.
+   * Grows the reserve file, on another thread. The file never becomes larger than the space that stays free
+   * on the disk. Rejects with the errors of the file system.
    */
   async fill(): Promise<void> {
     const held = this.#heldBytes() ?? 0;

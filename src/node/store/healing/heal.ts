@@ -1,14 +1,15 @@
 /**
- * Makes a sound database from a member's recovery file and from what is left of its damaged database.
+ * Heals a member's database: builds a sound one from the recovery file and from what is left of the damaged
+ * database.
  *
  * The two may disagree. The recovery file is written a moment after the database, so the database is normally
- * the newer one. But a database may also have lost its last writes, for example with its write-ahead log, and
- * its rows are then sound but outdated. The recovery file's serial number, which the database stores too,
- * tells the cases apart.
+ * the newer one. But a database may also have lost its last writes, for example if its write-ahead log was
+ * lost. Its rows are then sound but outdated. The recovery file has a serial number, which the database
+ * stores too, and comparing them tells the two cases apart.
  *
- * What must always hold: the new database brings back nothing that the recovery file knows to have ended,
- * such as a membership, an operator's key or an app's earlier value. The new database also records all lost
- * data that the grove cannot send again.
+ * What must always hold: if the recovery file shows that something has ended, such as a membership, an
+ * operator's key or an app's earlier value, the new database does not bring it back. The new database also
+ * lists all lost data that the grove cannot send again.
  */
 
 import { healingNote, recordSerialNote } from '../../ports/index.ts';
@@ -54,9 +55,10 @@ export function heal({
   const store = open(keepsGrove ? saved.image : withoutGrove(saved.image, kept));
   using opened = new DisposableStack();
   opened.defer(() => store.close());
-  // A member that was not revoked accepts any version of the leader's term that its recovery file names, even
-  // one older than the recorded version. A leader that was restored from a backup may have only an older one,
-  // and the member could otherwise not report to it. The member's apps still wait for the recorded version.
+  // The recovery file names the version that the member had last. After healing, the member also accepts
+  // older versions of the same term, unless it was revoked. The reason is that a leader restored from a
+  // backup may have only an older version, and a member that refused it could not report to that leader. The
+  // member's apps still wait for the version in the recovery file.
   if (recoveryState.is === 'member')
     awaitVersion(store, recoveryState.way, recoveryState.way.isRevoked ? recoveryState.way.confirmed.seq : 1);
   else if (recoveryState.is === 'left') store.recording.keepFloor(recoveryState.floor);
@@ -69,15 +71,15 @@ export function heal({
   return store.image();
 }
 
-/** Whether a healing lost data, and no operator has dismissed the loss. */
+/** Whether rebuilding the database lost some data, and no operator has dismissed that loss yet. */
 export function hasOpenLoss(healing: Healing | null | undefined): boolean {
   return healing != null && healing.lost.length > 0 && healing.isDismissed !== true;
 }
 
 /**
- * Searches the damaged databases in `damaged/` for data that a healing has lost. For each one that has some,
- * it yields a function that recovers the data. A database is read only when the iteration reaches it, and
- * only while some lost data is neither recovered nor dismissed.
+ * Searches the damaged databases in `damaged/` for data that was lost when the database was rebuilt. For each
+ * database that has such data, it yields a function that recovers the data. The databases are read one at a
+ * time, and the search stops once all lost data is recovered or dismissed.
  */
 export function* recoveries(store: NodeStore, directory: string): Generator<(at: string) => void> {
   const { extension } = store;
@@ -104,8 +106,8 @@ function salvageFrom(damaged: HealOptions['damaged']): Salvage {
 }
 
 /**
- * Reads two things from the rows that were saved from the damaged database: the serial number of the last
- * recovery file that they know, and the membership if its payload has a valid signature.
+ * Reads two things from the rows that were saved from the damaged database. One is the recovery file's serial
+ * number, as that database last stored it. The other is the membership, if its payload has a valid signature.
  */
 function survey(image: Uint8Array, open: (image: Uint8Array) => NodeStore) {
   const store = unlessFailing(() => open(image)) ?? open(withoutGrove(image, ['grove_notes']));
@@ -125,8 +127,8 @@ function isKept(
   isCurrent: boolean,
   saved: Salvage,
 ): boolean {
-  // A revoked node's values come from an earlier payload, so they cannot be derived again if their table is
-  // damaged.
+  // A revoked node keeps the params of an earlier payload. If their table is damaged, they cannot be derived
+  // again from the stored payload.
   if (membership.revokedAtSeq !== null && !saved.isWhole('grove_params')) return false;
   if (recoveryState.is !== 'member') return isCurrent;
   const { groveId, isRevoked } = recoveryState.way;

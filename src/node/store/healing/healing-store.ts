@@ -250,8 +250,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   }
 
   /**
-   * Builds a stand-in for the object that `current` returns. Each of its functions calls the function of the
-   * same name on whichever object is current at the time of the call.
+   * Builds a proxy for the object that `current` returns. Each function of the proxy calls `current` anew,
+   * and then calls the function of the same name on the result.
    */
   #passingOn<Part extends object>(current: () => object): Part {
     const member = (name: string) => Reflect.get(current(), name);
@@ -269,8 +269,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     if (this.#reopenError !== null) throw this.#reopenError;
     const needs = needsOf(method);
     const isDroppable = needs.includes('droppable');
-    // Do not check the recovery file after a leader's droppable writes. A leader stores reports and addresses
-    // all day, and its recovery file contains neither.
+    // On a leader, a `droppable` write does not trigger a check of the recovery file. Such writes store
+    // reports and addresses, which arrive all day, and a leader's recovery file contains neither.
     const leads = this.#keeper.newest?.node.is === 'leader';
     if (needs.includes('recovery-file') && !(leads && isDroppable)) this.#keeper.hurry();
     else if (!leads) this.#keeper.touch();
@@ -297,9 +297,9 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   }
 
   /**
-   * Whether a version that is about to be stored on the leader takes a right away from a member, or changes
-   * the leader. Such a version is copied into the database file at once, so that it survives a loss of the
-   * write-ahead log.
+   * Whether a version that is about to be stored changes the leader or takes a right away from a member. This
+   * applies only on a node that leads, or has led until now. Such a version is copied into the database file
+   * at once, so that it survives a loss of the write-ahead log.
    */
   #revokes(version: PayloadCommit): boolean {
     if (version.role !== 'leader') return this.#keeper.newest?.node.is === 'leader';
@@ -444,8 +444,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
       this.#tell('checked');
     }
     dropPageCache(recoveryFileNames.map((name) => join(directory, name)));
-    // Do not repair the recovery file if its last write failed. That write is retried anyway, and `repair`
-    // would clear the failure meanwhile, so that operators would not see it.
+    // Do not repair the recovery file if its last write failed, because that write is retried anyway.
+    // `repair` clears the recorded failure while it runs, which would hide the failure from operators.
     if (this.#keeper.failure === null) void this.#keeper.repair();
   }
 
@@ -462,8 +462,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   }
 
   /**
-   * Runs a maintenance step. If the disk fails, it logs a warning and returns undefined. The node goes on,
-   * because its next write reports the failure to the leader.
+   * Runs a maintenance step. If the disk fails, it logs a warning and returns undefined. The node can go on,
+   * because its next write will run into the same failure, which is then reported to the leader.
    */
   #guarded<Result>(step: () => Result): Result | undefined {
     try {

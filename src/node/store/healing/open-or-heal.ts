@@ -2,10 +2,13 @@
  * Opens the database of a node that has to keep running even if its disk fails. The database is opened as it
  * is, rebuilt (healed), or copied into memory.
  *
- * What must always hold: a database is replaced by a rebuilt one in only two cases. Either its bytes can be
- * read and are wrong. Or reading it has failed for a long time, and fails again right after a new file on the
- * same disk was read successfully. If a member cannot use its database for any other reason, it runs on a
- * copy in memory, which changes no file and does not count as a healing.
+ * What must always hold: a database is replaced by a rebuilt one in only two cases.
+ * 1. Its bytes can be read, and are wrong.
+ * 2. Reading it has failed for a long time, and fails again right after a new file on the same disk was read
+ *    successfully.
+ *
+ * If a member cannot use its database for any other reason, it runs on a copy in memory. That changes no
+ * file, and does not count as a healing.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -49,7 +52,7 @@ export interface Opening
    * because SQLite's check of the pages does not find such damage.
    */
   readonly damage: string | null;
-  /** Reads have failed for so long that they count as damage. */
+  /** True if reads have been failing for so long that the database is treated as damaged, and is rebuilt. */
   readonly healsUnreadable: boolean;
   /** The current time, in RFC 3339 UTC. */
   readonly at: string;
@@ -59,7 +62,7 @@ export interface Opened extends Pick<StoreCondition, 'healed'> {
   readonly store: NodeStore;
   /** The directory's lock, or null on a disk on which it could not be taken. */
   readonly lock: DirectoryLock | null;
-  /** Why the store is a copy in memory; null for the database on the disk. */
+  /** The error that forced the node to run on a copy in memory. Null if it uses the database on the disk. */
   readonly unwritable: StoreError | null;
   /**
    * The disk had no room for the index of the write-ahead log, so the index is in memory, and no other
@@ -90,14 +93,14 @@ const leaderAdvice =
   'A leader does not heal itself: bring its backup back with `seedling-ctl restore FILE --replace`, or run `seedling-ctl take-over` on a standby';
 
 /**
- * Opens the database, and heals that of a member if necessary. Throws a `StoreError`, as `openStore` does.
- * For a member the error is never `corrupt`, `disk_full` or `io`.
+ * Opens the database. A member's database is healed if necessary. Throws a `StoreError`, as `openStore` does,
+ * but on a member the error is never `corrupt`, `disk_full` or `io`.
  */
 export function openOrHeal(opening: Opening): Opened {
   const { directory, recoveryFile, diskReserve } = opening;
-  // The recovery file may hold the state of an extension, such as apps. Refuse to start without that
-  // extension. The next recovery file would leave its state out, and the state would be lost if the database
-  // then had to be rebuilt.
+  // If the recovery file holds the state of an extension, such as apps, refuse to start without that
+  // extension. Otherwise the next write of the recovery file would drop that state, and it would be lost if
+  // the database then had to be rebuilt.
   if (opening.extension === undefined && recoveryFile !== null && hasExtensionState(recoveryFile.node))
     throw new StoreError(
       'newer_schema',
@@ -118,8 +121,9 @@ export function openOrHeal(opening: Opening): Opened {
     return { ...diskReserve.withRoom(onDisk), lock, unwritable: null };
   } catch (error) {
     const isUnwritable = error instanceof StoreError && (error.code === 'disk_full' || error.code === 'io');
-    // A node that is still enrolling does not run on a copy in memory. It would forget the machine id with
-    // which it enrolled at its next start, and the leader refuses the same key with another id.
+    // A node that is still enrolling must not run on a copy in memory. After a restart it would have
+    // forgotten the machine id that it enrolled with, and the leader refuses a known key that comes with
+    // another id.
     if (isUnwritable && member !== null && member.recoveryState.is !== 'enrolling') {
       const unwritable = accessError(directory) ?? error;
       return { ...openCopy(member, unwritable), lock, unwritable };
@@ -144,7 +148,8 @@ function openAsItIs(opening: Opening, lock: DirectoryLock): OpenedStore {
       closingOnError(store, () => repairLostWrites(store, recoveryFile, isLogLost, opening.at));
     return { store, healed: null };
   } catch (error) {
-    // Without a recovery file the node may have been the leader, so it gets the leader's advice too.
+    // Add the advice for a leader to the error, unless the recovery file shows that the node is new. A node
+    // without a recovery file gets the advice too, because it may have been the leader.
     const mayLead = opening.recoveryFile?.node.is !== 'new';
     if (!mayLead || !(error instanceof StoreError) || error.code !== 'corrupt') throw error;
     throw new StoreError('corrupt', `${error.message}. ${leaderAdvice}`, {
@@ -195,7 +200,8 @@ function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
   const { cause, isUnproven } = found;
   const image = healed(opening, cause);
   const isReplaced = wrapErrors(path, () => {
-    // Keep earlier damaged copies while reads fail, because one of them may be the only good one.
+    // Delete the damaged databases of earlier healings, unless they may still be needed. For example, while
+    // reads fail, one of them may be the only good copy.
     if (!isGone && !healsUnreadable && !hasOpenLoss(recoveryState.healing)) deleteDamagedCopies(directory);
     return replaceDatabase(directory, image, (newName) => !isUnproven || hasBadBlock(directory, newName));
   });
@@ -276,7 +282,10 @@ function closingOnError<Result>(store: NodeStore, step: () => Result): Result {
   }
 }
 
-/** The damage in a few words, without the advice that is meant for a node that cannot heal. */
+/**
+ * Describes the damage in a few words. It leaves out the error's advice, which is meant for a node that
+ * cannot rebuild its database.
+ */
 export function causeOf({ details }: StoreError): string {
   return `the database is damaged (${String(details.reason ?? 'it is empty, or a row cannot be read')})`;
 }
@@ -300,8 +309,9 @@ function healed(opening: MemberOpening, damage: string): Uint8Array {
 
 // g[impl healing.unwritable]
 /**
- * Opens a copy of the database in memory. The copy accepts the leader's versions, so that the member stays a
- * hub and goes on reporting. It refuses the writes that operators expect to be durable.
+ * Opens a copy of the database in memory, so that the member can keep its links, forward versions and go on
+ * reporting. The copy refuses the writes that have to be durable: storing a payload, leaving the grove, and
+ * adding or revoking an operator's key.
  */
 function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
   const { directory, verify, extension } = opening;
@@ -313,8 +323,8 @@ function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
       ? { cause: 'the database cannot be read' }
       : openSound(() => withRowsRead(open(image)), opening);
   const store = 'cause' in found ? open(healed(opening, found.cause)) : found;
-  // Keep the note about the last real healing. Building this copy in memory does not count as a healing or as
-  // a loss of data, because the database on the disk may be sound.
+  // If the copy had to be rebuilt in memory, put back the record of the previous healing. This rebuilding
+  // does not count as a healing or as a loss of data, because the database on the disk may be sound.
   if (store !== found) store.keepNotes(healingNote.of(opening.recoveryState.healing));
   const refuse = (): never => {
     throw error;

@@ -1,6 +1,6 @@
 /**
- * The database functions that are needed to write the recovery file and to rebuild a damaged database, and
- * that the `GroveStore` interface does not have.
+ * Database functions that are needed only to write the recovery file and to rebuild a damaged database. They
+ * are not part of the `GroveStore` interface.
  */
 
 import { recordSerialNote } from '../../ports/index.ts';
@@ -15,7 +15,9 @@ export interface Recording {
    * The rows of the address book for peers that have a known address, or that this node has been linked with.
    */
   reachedPeers(): readonly PeerRow[];
-  /** The highest version that the node held in the grove that it left last (the floor). */
+  /**
+   * The floor of the grove that this node left most recently, which is the highest version that it had there.
+   */
   lastFloor(): GroveFloor | null;
   keepFloor(floor: GroveFloor): void;
   /**

@@ -3,18 +3,18 @@
  *
  * If the file lags behind, a member whose database is damaged falls back to an older version. But each write
  * wears an SD card. Falling back does harm only when an app has used the newer version, so an app asks for
- * the file to be written before it runs. Otherwise the first change after a quiet period is written at once,
- * and a burst of changes is written when it has ended.
+ * the file to be written before it runs. Apart from that, the first change after a quiet period is written at
+ * once, and a burst of changes is written when it has ended.
  *
- * A budget limits the writes in a grove that changes all the time. Only *decisions* do not wait for the
- * budget: joining a grove, being removed, a change to an app's definition or hold, a change to the operators'
+ * In a grove that changes all the time, the writes are rate-limited. Urgent changes, called *decisions*, are
+ * exempt: joining a grove, being removed, a change to an app's definition or hold, a change to the operators'
  * keys, and the verdict on an app's change.
  *
  * Building the recovery file reads the payload and every app, so it is built only when a write is due or a
  * decision may have been stored.
  *
  * What must always hold: the recovery file is never ahead of the database on the disk, and never behind the
- * files of an app. Nothing is written to the disk in the turn of the event loop that carries a payload.
+ * files of an app. It is never written in the same turn of the event loop in which a payload is handled.
  */
 
 import type { Clock } from '../../ports/clock.ts';
@@ -81,7 +81,10 @@ export class RecoveryFileKeeper {
   #pauseMs = lookAfterMs;
   #timer: unknown = null;
   #writing: Promise<void> = Promise.resolve();
-  /** The pending write that apps have asked for. It serves all apps that ask before it begins. */
+  /**
+   * The write that an app has asked for, while it is waiting to begin. Other apps that ask in the meantime
+   * share this write.
+   */
   #asked: Promise<void> | null = null;
 
   constructor(parts: KeeperParts, found: RecoveryFile | null) {
@@ -89,7 +92,10 @@ export class RecoveryFileKeeper {
     this.newest = found;
   }
 
-  /** Begins to keep the recovery file. Resolves when both copies are current, or could not be written. */
+  /**
+   * Starts keeping the recovery file up to date. Resolves when both copies are current, or could not be
+   * written.
+   */
   begin(machine: () => HostState): Promise<void> {
     this.#machine = machine;
     return this.repair();
@@ -169,7 +175,7 @@ export class RecoveryFileKeeper {
     );
   }
 
-  /** Writes any pending change, and stops keeping the recovery file. */
+  /** Writes any pending change to the recovery file, and stops updating it. */
   async close(): Promise<void> {
     await this.#inTurn(() => this.#write());
     this.#machine = null;
@@ -179,8 +185,8 @@ export class RecoveryFileKeeper {
 
   // g[impl healing.replaced]
   /**
-   * Marks the recovery file as closed, after a sound database was closed. The mark is left out if SQLite has
-   * kept its log, as on a full disk, because the writes in that log may still be lost.
+   * Records a clean stop in the recovery file, after a sound database was closed. It does not do so if SQLite
+   * has left its write-ahead log behind, as on a full disk, because the writes in that log may still be lost.
    */
   markClosed(): Promise<void> {
     const { directory } = this.#parts;
@@ -225,8 +231,8 @@ export class RecoveryFileKeeper {
     if (!isDue && decisionsIn(this.#content, extension) === decisionsIn(this.newest, extension))
       return this.touch();
     this.#writtenMs = nowMs;
-    // An urgent write that is made before its time does not count against the rate limit. Many such writes
-    // could otherwise delay the ordinary ones for hours.
+    // An urgent write that is made before the next ordinary write is due does not count against the rate
+    // limit. Otherwise many urgent writes could delay the ordinary ones for hours.
     if (isDue) this.#spentUntilMs = Math.max(this.#spentUntilMs, nowMs) + writeEarnedEveryMs;
     await this.#write();
   }
@@ -282,9 +288,9 @@ export class RecoveryFileKeeper {
 }
 
 /**
- * The parts of a recovery file whose changes must be written at once, as JSON. If they were outdated, a node
- * that rebuilt its database would act against a decision, such as the revocation of a key, or could not reach
- * its grove again.
+ * Picks the parts of a recovery file whose changes must be written at once, and returns them as JSON. If
+ * these parts were outdated, a node that rebuilt its database could for example accept a revoked key again,
+ * or fail to reach its grove.
  */
 function decisionsIn(content: Content | null, extension: StoreExtension | undefined): string {
   const node = content?.node;

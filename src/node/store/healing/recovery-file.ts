@@ -41,14 +41,14 @@ export interface HostState {
 
 export interface RecoveryFile {
   /**
-   * A number that rises with each write. The database stores it first, so a database with a lower number has
-   * lost writes.
+   * A number that rises with each write of the recovery file. It is stored in the database before the file is
+   * written, so a database with a lower number has lost writes.
    */
   readonly serial: number;
   /**
    * Set if the node stopped cleanly, and its write-ahead log was copied into the database file. No write can
-   * be lost after that. If the database is older than this recovery file all the same, an operator must have
-   * put it there.
+   * be lost after that. So if the database is nevertheless older than this recovery file, an operator must
+   * have replaced the database with an older copy.
    */
   readonly isClosed?: true;
   readonly machine: HostState;

@@ -1,7 +1,7 @@
 /**
  * The state in a node's recovery file: everything that the node cannot fetch from its grove when its database
- * is lost. It is made from the database alone, and holds neither the current time nor a counter. So two
- * states differ only if something has changed that is worth a write.
+ * is lost. The state is made from the database alone, and holds neither the current time nor a counter. So it
+ * changes only when there is a real reason to write the file again.
  */
 
 import type { GroveFloor } from '../../ports/store.ts';
@@ -31,7 +31,7 @@ export type HealableState = (
 
 /** The node's own state, which does not come from the grove. The store's extension adds fields of its own. */
 export type LocalState = {
-  /** Long values to which the extension's fields refer, each once and by its hash. */
+  /** Long values that the extension's fields refer to by hash, so that each value is stored only once. */
   readonly longValues?: { readonly [hash: string]: unknown };
   readonly operatorKeys: readonly OperatorKey[];
   /**
@@ -39,7 +39,7 @@ export type LocalState = {
    */
   readonly unconfirmedKeys?: readonly string[];
   /**
-   * The id that the machine showed when it enrolled with a token. If the node showed another id later, the
+   * The machine id that this node sent when it enrolled with a token. If the node sent another id later, the
    * leader would take it for a clone of the machine and refuse it.
    */
   readonly machineId: string | null;

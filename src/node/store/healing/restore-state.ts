@@ -1,7 +1,7 @@
 /**
- * Copies what a recovery file knows into a database that lacks it: the version to wait for, the operator
- * keys, and the extension's part. A member does this to the rows that it salvaged from a damaged database. A
- * leader does it to a sound database that has lost its last writes.
+ * Copies data from a recovery file into a database that lacks it: the version that the node must wait for,
+ * the operator keys, and the state of the store's extension. On a member, the target is the database that was
+ * salvaged from a damaged one. On a leader, it is a sound database that has lost its last writes.
  */
 
 import { hashOf } from '../../../support/files/index.ts';
@@ -24,8 +24,9 @@ export interface Incident {
 
 // g[impl healing.lost-writes]
 /**
- * Restores a leader's lost writes from its recovery file. It can be repeated after a crash, because the
- * database keeps its low serial number until the next recovery file is written.
+ * Restores a leader's lost writes from its recovery file. If the node crashes halfway, the next start notices
+ * the loss again and repeats this, because the database keeps its outdated serial number until the next
+ * recovery file is written.
  */
 export function restoreLeader(store: NodeStore, recoveryState: LeaderState, at: string): void {
   // Store the recorded version as the highest one seen (the floor), so that the leader never signs two
@@ -42,8 +43,8 @@ export function restoreLeader(store: NodeStore, recoveryState: LeaderState, at: 
 
 // g[impl healing.floor]
 /**
- * Makes the node refuse versions below `seqMax` in the leader's term that its recovery file names. It also
- * makes the apps wait until the node has the recorded version again.
+ * Makes the node refuse versions below `seqMax`, within the term that its recovery file names. It also makes
+ * the apps wait until the node again has the version that the recovery file names.
  */
 export function awaitVersion(store: NodeStore, rejoinRoute: RejoinRoute, seqMax: number): void {
   const { groveId, beginner, confirmed } = rejoinRoute;
@@ -52,8 +53,8 @@ export function awaitVersion(store: NodeStore, rejoinRoute: RejoinRoute, seqMax:
 }
 
 /**
- * Keeps the apps waiting until the node has the version that its recovery file names. It also adds the
- * members that may have that version to the address book.
+ * Keeps the apps waiting until the node has the version that its recovery file names. It also copies the
+ * members' addresses from that file into the address book, so that the node can fetch the version.
  */
 export function holdApps(store: NodeStore, rejoinRoute: RejoinRoute): void {
   store.keepNotes(rejoinRouteNote.of(rejoinRoute));

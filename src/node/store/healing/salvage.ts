@@ -53,8 +53,8 @@ const ownTables = [
 ];
 
 /**
- * The database without its membership and everything that came with payloads. `kept` names further tables
- * that stay.
+ * Returns a copy of the database without the membership and without everything that came from payloads. The
+ * tables named in `kept` are not emptied.
  */
 export function withoutGrove(image: Uint8Array, kept: readonly string[]): Uint8Array {
   using connection = new SqlConnection({ path: ':memory:', image });
@@ -80,7 +80,9 @@ function tablesOf(connection: SqlConnection): readonly string[] {
     .map(({ name }) => name);
 }
 
-/** Copies up to the first page that cannot be read. Returns whether every row was copied. */
+/**
+ * Copies a table's rows until it reaches a page that cannot be read. Returns whether every row was copied.
+ */
 function copyTable(damaged: SqlConnection, fresh: SqlConnection, table: string): boolean {
   const columns = fresh
     .prepare<{ readonly name: string }>('SELECT name FROM pragma_table_info(?)')

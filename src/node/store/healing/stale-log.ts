@@ -1,20 +1,21 @@
 /**
- * Tells a write-ahead log that belongs to its database from one that an earlier copy of the directory has
- * left behind.
+ * Detects a stale write-ahead log: one that does not belong to the database, because it was left behind by an
+ * earlier copy of the directory.
  *
- * SQLite checks a log only against itself: its salts and checksums say nothing about the database file. So
- * SQLite lays the pages of an old log over a newer file, and writes them into that file when a connection
- * closes.
+ * SQLite cannot detect that, because a log's salts and checksums say nothing about the database file. It
+ * would read the pages of an old log in place of those of the newer file, and write them into that file when
+ * a connection closes.
  *
- * To detect this, the database is opened read-only twice, once without the log and once with it, and counters
- * that only ever rise are compared. A checkpoint flushes the log before it touches the file, so no counter of
- * a sound file is ahead of its own log.
+ * So this module opens the database read-only twice, once without the log and once with it, and compares
+ * counters that only ever rise. A checkpoint flushes the log before it touches the file. So if the log
+ * belongs to the file, no counter is higher without the log than with it.
  *
  * The recovery file gives a second clue. It records a clean stop, and the next start raises its serial number
- * before the node answers anybody. So a log that adds nothing to a cleanly stopped database is stale.
+ * before the node answers anybody. So if the node stopped cleanly and there is a log that raises no counter,
+ * that log is stale.
  *
- * What must always hold: the log that a killed process or a power cut leaves is judged `own`, even if a
- * checkpoint has left the file half written.
+ * What must always hold: a log that remains after a killed process or a power cut is recognised as the
+ * database's own, even if a checkpoint has left the file half written.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -92,8 +93,9 @@ export function judgeLog(directory: string, recoveryFile: RecoveryFile | null): 
 
 function compare(directory: string, recoveryFile: RecoveryFile | null): LogVerdict {
   const { serial = Number.NaN, isClosed = false } = recoveryFile ?? {};
-  // Read the file alone first. A node may be running unnoticed in a container, and a checkpoint between the
-  // two reads must not make the file look newer than its log.
+  // Read the database without its log first, and with it second. A node may be running unnoticed in a
+  // container. In the opposite order, a checkpoint between the two reads would make the file look newer than
+  // its log.
   const alone = unlessUnreadable(() => readFileAlone(directory));
   const replayed = unlessUnreadable(() => readCounters(join(directory, databaseName)));
   if (alone === null) return isClosed && (replayed === null || replayed.serial < serial) ? 'doubtful' : 'own';
@@ -121,8 +123,9 @@ function deleteAll(directory: string, prefix: string): void {
  */
 export function refuseStaleLog(directory: string): void {
   const recoveryFile = readRecoveryFile(directory);
-  // If the recovery file records a clean stop, ignore the pid file. In a copied directory it holds the pid of
-  // the original node, which may belong to any process on this machine.
+  // Skip the check while the node runs. But if the recovery file records a clean stop, do not trust the pid
+  // file. In a copied directory it holds the pid of the original node, which may belong to any process on
+  // this machine.
   if (!recoveryFile?.isClosed && runningPid(directory) !== null) return;
   const verdict = judgeLog(directory, recoveryFile);
   if (verdict !== 'own') throw logError(directory, verdict);
