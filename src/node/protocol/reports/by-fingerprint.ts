@@ -1,6 +1,7 @@
 /**
- * An immutable map keyed by fingerprint. It is split into parts, and a changed copy shares all parts except
- * those with changed entries, so that a change costs hardly more in a grove of thousands than in a small one.
+ * An immutable map keyed by fingerprint. It is split into smaller maps, called parts. A change copies only
+ * the parts that it touches, and shares the others with the old map. So a change costs hardly more in a grove
+ * of thousands than in a small one.
  */
 
 import { hexByteAt } from '../encoding/hex.ts';
@@ -75,8 +76,9 @@ export class ByFingerprint<Value> {
 }
 
 /**
- * Makes a function that lists the entries of a map for which `picks` returns true. The result is cached for
- * each part of the map, so a changed copy calls `picks` again only for its changed parts.
+ * Makes a function that filters a `ByFingerprint` map with `picks`, and returns the matching entries. The
+ * result is cached for each part of the map. So after a change of the map, only the changed parts are
+ * filtered again.
  */
 export function selection<Value>(picks: (value: Value) => boolean) {
   const ofPart = memoized((part: Part<Value>) => [...part].filter(([, value]) => picks(value)));

@@ -10,7 +10,10 @@ export function sizeText(bytes: number): string {
   return bytes < 1_048_576 ? `${Math.round(bytes / 1_024)} KiB` : `${(bytes / 1_048_576).toFixed(1)} MiB`;
 }
 
-/** Describes a fetch's progress, such as `30% of 40.0 MiB`, and adds the cause if it is stuck. */
+/**
+ * Describes the progress of a fetch, such as `30% of 40.0 MiB`. If the fetch is stuck, the text also says
+ * why.
+ */
 export function fetchText(fetch: FetchProgress): string {
   const { tenths, bytes, obstacle, is_placing } = fetch;
   if (is_placing) return '100%, now placing the files';

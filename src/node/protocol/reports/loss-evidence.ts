@@ -1,14 +1,17 @@
 /**
- * The evidence from which the leader concludes that a member is off.
+ * Collects the evidence from which the leader concludes that a member is off (down or unreachable).
  *
- * A quiet member reports once an hour, so silence proves nothing. Instead each node puts two facts in its
- * report: the members whose links it lost, and its upstream, which is the neighbour that takes its reports
- * towards the leader and would report the loss of this node. The leader keeps the newest report of each
- * member, together with the losses and ended processes that only earlier reports showed. `member-losses.ts`
- * and `cut-off.ts` draw the conclusions.
+ * A member with nothing new to say reports only once an hour, so silence proves nothing. Instead, each node
+ * puts two facts in its report:
+ * - Its losses: the members to which it has lost its last link.
+ * - Its upstream: the neighbour that forwards its reports towards the leader. If the node vanishes, that
+ *   neighbour is expected to report the loss.
  *
- * What must always hold: a node keeps one report of each member, the one with the highest count. So no list
- * of the relay can grow beyond the size of the grove.
+ * The leader keeps the newest report of each member. From older reports it remembers only losses, and which
+ * of the member's processes have ended. `member-losses.ts` and `cut-off.ts` draw the conclusions.
+ *
+ * What must always hold: a node keeps only one report of each member, the one with the highest serial number
+ * (`count`). So none of the relay's lists can grow beyond the size of the grove.
  */
 import { reportLostMax } from '../limits.ts';
 import { isListed } from '../payload/member-list.ts';
@@ -30,23 +33,23 @@ import { reportHistoryOf } from './report-history.ts';
 
 export interface EvidenceState {
   /**
-   * The neighbour that this node's report names as its upstream. It is the next hop towards the leader, if
-   * the node had a route when it made the report.
+   * The neighbour that this node's report names as its upstream. If this node vanishes, that neighbour is
+   * expected to report the loss. Normally it is the next hop towards the leader.
    */
   readonly upstream?: Upstream | undefined;
   /**
-   * This node had no route to the leader when it chose the upstream for its report. The report then names
-   * another neighbour instead, and is made again once the node finds a route.
+   * This node had no route to the leader when it made its last report, so the report could not name the next
+   * hop as its upstream. The node reports again once it finds a route.
    */
   readonly lackedRoute: boolean;
-  /** Authors whose reports are not saved yet. */
+  /** The members whose newest report is not saved to the disk yet. */
   readonly unsaved: readonly string[];
 }
 
 type Sender = Pick<RelayLink, 'fingerprint' | 'process' | 'lostMs'>;
 type Row = [author: string, KnownReport];
 
-/** New reports wait for `save` milliseconds, so that they are saved together. */
+/** A new report is saved up to `save` milliseconds later, so that several reports can be written together. */
 export const evidenceTimes = { save: 5_000 };
 const endedProcessesMax = 4;
 
@@ -55,9 +58,11 @@ export const noEvidence: EvidenceState = { lackedRoute: false, unsaved: [] };
 export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'> {
   // g[impl report.lost-links]
   /**
-   * Handles the end of a link. If the link was lost, and was the last one to its member, records that member
-   * as lost. Returns whether this node's report is now outdated, either because of that loss or because the
-   * link to its upstream has ended.
+   * Handles the end of a link. `loss` is null if the link was closed normally. Otherwise the peer is recorded
+   * as lost, unless this node has another link to it.
+   *
+   * Returns whether this node must report again. It must if a member was lost, or if it has no link left to
+   * the upstream neighbour that its last report names.
    */
   noteLinkEnd(link: RelayLink, loss: Omit<LostLink, 'fp'> | null): boolean {
     const { links, membership, lost } = this.facts;
@@ -70,8 +75,9 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
 
   // g[impl report.too-old]
   /**
-   * Records a member as lost after this node has refused it because its release is too old. Returns whether
-   * the loss is new. Such a member dials again and again, and not every refusal should cause a report.
+   * Records a member as lost because this node has refused it for running too old a release. Returns false if
+   * that was already recorded. A refused member dials again and again, and this node should not send a report
+   * each time.
    */
   noteTooOld(fp: string, now: number): boolean {
     const { membership, lost, known } = this.facts;
@@ -85,7 +91,10 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
     return true;
   }
 
-  /** Forgets the loss of a peer that is linked again, and returns that loss if there was one. */
+  /**
+   * Removes a peer from the list of lost members, because it has a link again. Returns the removed entry, if
+   * any.
+   */
   endLoss(peer: string): LostLink | undefined {
     const loss = this.facts.lost.find(({ fp }) => fp === peer);
     if (loss !== undefined) this.facts.lost = this.facts.lost.filter(({ fp }) => fp !== peer);
@@ -94,8 +103,9 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
 
   // g[impl report.lost-in-turn]
   /**
-   * A hub can lose more members than one report can list. In that case, this marks the losses that the given
-   * report has listed, and returns whether others remain for a further report.
+   * A hub can lose more members than one report can list, and must then spread them over several reports.
+   * This method marks the lost members that the given report lists. It returns whether unreported ones
+   * remain, in which case another report is needed.
    */
   markReported({ lost }: Report): boolean {
     if (this.facts.lost.length <= reportLostMax) return false;
@@ -104,9 +114,11 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
   }
 
   /**
-   * Marks all losses as unreported, if there are more than one report can list, and returns whether it did.
-   * They must be reported again from time to time, because the leader may have missed a report, and keeps the
-   * losses from earlier reports only in memory.
+   * If this node has lost more members than one report can list, marks them all as unreported, so that the
+   * next reports list them again. Returns whether it did.
+   *
+   * This must be repeated from time to time, for two reasons. The leader may have missed one of the reports.
+   * And it keeps the losses from older reports only in memory, so it forgets them when it restarts.
    */
   unmarkReported(): boolean {
     if (this.facts.lost.length <= reportLostMax) return false;
@@ -147,8 +159,9 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
         ...(ended !== undefined && { ended }),
         ...(earlierLost.length > 0 && { earlierLost }),
       };
-      // Do not look for a cloned node in this node's own reports. If this node has lost its report counter, a
-      // peer sends back a report from its earlier process, whose old boot number would look like a clone.
+      // Skip clone detection for this node's own reports. If this node has lost its report counter, a peer
+      // sends it a report from one of its earlier processes. The old boot number in that report would be
+      // mistaken for a clone.
       return [fingerprint, fingerprint === this.facts.fingerprint ? known : withBoot(known, before)];
     });
     this.#write(rows);
@@ -176,8 +189,9 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
 }
 
 /**
- * Adds the process that made the report `last` to the member's ended processes. `lostMs` is when the leader's
- * own link to that process broke.
+ * Called when a member has restarted. Returns the list of its ended processes, extended by the process that
+ * wrote the report `last`. `replacedMs` is when the new process first reported. `lostMs` is when the leader
+ * lost its link to the old process, if it had one.
  */
 function withEndOf(last: KnownReport, replacedMs: number, lostMs = replacedMs): readonly EndedProcess[] {
   const goneMs = lostMs < last.heardMs ? replacedMs : lostMs;
@@ -187,10 +201,12 @@ function withEndOf(last: KnownReport, replacedMs: number, lostMs = replacedMs): 
 
 // g[impl report.lost]
 /**
- * Backdates reports that are older than their arrival time suggests, and returns the changed rows. A report
- * can wait at a hub for as long as the leader is away, so its arrival does not prove that the author is
- * alive. If the author's upstream neighbour reports the author as lost, the author's report must be older
- * than that loss.
+ * Corrects the arrival time of delayed reports, and returns the corrected rows.
+ *
+ * A report can wait at a hub for as long as the leader is away, so its late arrival does not prove that its
+ * author is still alive. Suppose that member A names B as its upstream neighbour, and B's report (`heard`)
+ * lists A as lost. Then A wrote its report before that loss, so A's report is backdated to the time of the
+ * loss.
  */
 function datedByUpstream([upstream, heard]: Row, known: RelayFacts['known']): Row[] {
   return lostLinksOf(heard).flatMap(({ fp, sinceMs }): Row[] => {
@@ -206,8 +222,9 @@ function datedByUpstream([upstream, heard]: Row, known: RelayFacts['known']): Ro
 
 // g[impl report.conflicts]
 /**
- * Records the report's boot number, to detect a cloned node. Two copies of a node in a large grove may never
- * meet the same peer, but the boot numbers in their reports alternate.
+ * Remembers the report's boot number, which identifies the author's process, in order to detect a cloned
+ * node. In a large grove, two copies of a node may never connect to the same peer. But their reports show it,
+ * because the two boot numbers alternate.
  */
 function withBoot(known: KnownReport, before: KnownReport | undefined): KnownReport {
   const { boot } = detailsOf(known.report);

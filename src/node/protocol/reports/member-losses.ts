@@ -9,23 +9,23 @@ import type { Report } from '../types.ts';
 export interface LostLink {
   readonly fp: string;
   readonly sinceMs: number;
-  /** The member said that it leaves the grove. */
+  /** The member announced that it is leaving the grove. */
   readonly hasLeft: boolean;
   /**
    * The member said that it is shutting down. Reports do not carry this flag, so only the node at the other
    * end of the link knows it.
    */
   readonly hasStopped?: true;
-  /** The member was refused, because its program is too old. */
+  /** The member was refused, because it runs too old a release of Grove. */
   readonly isTooOld?: true;
   /**
-   * A report has already named this loss. This is noted only while the node has more losses than a report
-   * holds.
+   * This loss has been listed in a report. The flag is used only when a node has too many losses for one
+   * report, and must spread them over several.
    */
   readonly isTold?: true;
   /**
-   * The node that reported this loss has restarted since, and no longer knows of it. Only the leader sets
-   * this.
+   * The node that reported this loss has since restarted, and has forgotten the loss. Only the leader sets
+   * this flag.
    */
   readonly isForgotten?: true;
 }
@@ -37,11 +37,14 @@ export interface HeardReport {
   readonly heardMs: number;
   /** The report was relayed by another member, and did not come directly from its author. */
   readonly isRelayed?: boolean;
-  /** The losses that this author listed in earlier reports, and that do not fit into its current report. */
+  /**
+   * Lost members that the author listed in earlier reports, but that are missing from its current report. See
+   * `earlierLosses`.
+   */
   readonly earlierLost?: readonly LostLink[];
 }
 
-/** How a member vanished. */
+/** When and how a member went off, combined from all nodes that have lost their link to it. */
 export interface Loss extends Pick<LostLink, 'hasLeft' | 'hasStopped' | 'isTooOld'> {
   /** When the member's last link ended. */
   readonly sinceMs: number;
@@ -51,8 +54,8 @@ export interface Loss extends Pick<LostLink, 'hasLeft' | 'hasStopped' | 'isTooOl
    */
   readonly knownMs: number;
   /**
-   * No node saw the member's link end. The leader has only lost its route to the member, which may well be
-   * running.
+   * The loss is only presumed, because no node saw a link to the member break. The leader has merely lost its
+   * route to the member, which may well be running.
    */
   readonly isPresumed?: boolean;
 }
@@ -64,9 +67,11 @@ export const timestampStepMs = 1_000;
 
 // g[impl report.lost]
 /**
- * Returns the members that are off, judging by the lost links in the `heard` reports and by this node's `own`
- * lost links. A lost link is ignored if its member is known to have kept running: the member has reported
- * since, or has itself reported the loss of the same link.
+ * Returns the members that are off. The evidence is the lost links that the `heard` reports list, and this
+ * node's `own` lost links.
+ *
+ * A lost link is ignored if the member at its other end is known to be still running. That is the case if the
+ * member has reported since, or if it reports the same link as lost from its side.
  */
 export function lossesOf(
   heard: readonly HeardReport[],
@@ -93,14 +98,16 @@ export function lossesOf(
   }
   if (own === null) return losses;
   for (const link of own.lost) {
-    // If the member also reports this node as lost, only the link broke, and the member still runs. That
-    // holds only for a relayed report: one that arrived over the lost link itself must describe an earlier
-    // loss. Reports loaded from the disk lack `isRelayed`, and count as relayed.
+    // If the member also reports this node as lost, then only the link broke, and the member is still
+    // running. But this counts only if another node relayed the member's report. A report that came directly
+    // was sent before the link broke, so it describes an earlier loss. Reports loaded from the disk have no
+    // `isRelayed`, and count as relayed.
     const isMutual = known.get(link.fp)?.isRelayed !== false && hasLostToo(link, own.fingerprint);
     if (isHeardAfter(link) || isMutual) continue;
     const others = losses.get(link.fp);
-    // Prefer the time at which this node lost the member, because that time is exact. But if other nodes lost
-    // the member much later, it kept running after this link ended, so their time stays.
+    // Both this node and others may have lost the member. Prefer this node's time, because it is exact. But
+    // if the others lost the member much later, it must have kept running after its link to this node ended.
+    // In that case keep their time.
     if (others !== undefined && others.knownMs > link.sinceMs + noticedWithinMs) continue;
     const { sinceMs, hasLeft, hasStopped, isTooOld = others?.isTooOld } = link;
     const how = { hasLeft, ...(hasStopped && { hasStopped }), ...(isTooOld && { isTooOld }) };
@@ -110,23 +117,27 @@ export function lossesOf(
 }
 
 /**
- * Whether a member's report that arrived at `heardMs` proves that the member ran after it was lost. Normally
- * the report must arrive more than `travelMsMax` after the loss, because it may have been in transit.
+ * Whether a member's report, which arrived at `heardMs`, proves that the member was still running after it
+ * was lost. Normally the report must arrive more than `travelMsMax` after the loss, because an earlier one
+ * may have been in transit when the member died.
  *
- * If the loss is marked `isForgotten`, any later report is enough, because the loss's reporter has restarted
- * and will never withdraw it. The same holds after a refused join, where no earlier report can be in transit.
+ * If the loss is marked `isForgotten`, any later report is enough. The node that reported such a loss has
+ * restarted, and so will never withdraw it.
  */
 function outlives(heardMs: number, { sinceMs, isForgotten }: LostLink): boolean {
   return heardMs > sinceMs + (isForgotten ? 0 : travelMsMax);
 }
 
-/** When a member vanishes without closing its links, all its peers notice within this time of each other. */
+/**
+ * When a member vanishes without closing its links, its peers notice that at different times. This is the
+ * longest gap between the first and the last of them.
+ */
 const noticedWithinMs = 45_000;
 
 // g[impl report.lost-in-turn]
 /**
- * Chooses the losses for the next report. If not all fit, it prefers those that no report has named yet, and
- * among them the latest.
+ * Chooses the lost members that the next report lists. If they do not all fit, those that have not been
+ * reported yet come first, and among them the most recently lost.
  */
 export function lossesToTell(lost: readonly LostLink[]): readonly LostLink[] {
   if (lost.length <= reportLostMax) return lost;
@@ -141,13 +152,13 @@ export function markReported(lost: readonly LostLink[], reported: Report['lost']
 
 // g[impl report.lost-in-turn]
 /**
- * Returns the earlier losses that the leader must remember when `report` replaces its author's previous
- * report.
+ * When `report` replaces its author's previous report, some lost members may no longer be listed. This
+ * returns those that the leader must go on treating as lost.
  *
- * A report that is not full lists all losses that its author knows. So earlier losses are remembered only if
- * the new report is full, or if the author has restarted and may have forgotten them. Each is remembered
- * until the lost member reports again. Losses of members that have never reported are dropped, which bounds
- * the list.
+ * Normally there are none, because a report lists every loss that its author knows of. There are two
+ * exceptions: the new report's list is full, or the author has restarted and may have forgotten its losses.
+ * The leader then remembers each missing loss until the lost member reports again. To keep the list bounded,
+ * it does not remember members that have never reported.
  */
 export function earlierLosses(
   before: Omit<HeardReport, 'fingerprint'>,
@@ -169,8 +180,8 @@ export function earlierLosses(
 }
 
 /**
- * Converts a report's losses to this node's clock. It uses the age of each loss, because the clocks of
- * different machines differ.
+ * Returns the lost links that a report lists, with their times converted to this node's clock. The clocks of
+ * two machines differ, so the conversion uses only how old each loss was when the report was written.
  */
 export function lostLinksOf({ report, heardMs }: Pick<HeardReport, 'report' | 'heardMs'>): LostLink[] {
   return report.lost.map(({ fp, since, left, too_old }) => {

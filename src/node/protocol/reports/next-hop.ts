@@ -1,25 +1,28 @@
 /**
- * Decides which neighbour is nearer to the leader. These functions only read `RelayFacts`, so pacing, routing
- * and the loss evidence can all use them.
+ * Finds the neighbour through which this node's reports travel towards the leader. These functions change no
+ * state, so every part of the report relay may call them.
  */
 import { leaderLinksMin } from '../dialling/dial-limits.ts';
 import { isListed } from '../payload/member-list.ts';
 import type { VersionId } from '../types.ts';
 import { isLeading, type RelayFacts, type RelayLink } from './relay-part.ts';
 
-/** The newest version that each peer sent or announced, as the broadcast tree knows it. */
+/**
+ * For each link, the newest version that the peer has sent or announced. The broadcast tree supplies this
+ * list.
+ */
 export type Holdings = readonly { readonly linkId: string; readonly theirs: VersionId }[];
 
 // g[impl report.rank] g[impl report.around]
 /**
  * Chooses the link over which this node sends reports towards the leader.
  *
- * The peer must have the leader's newest report, and a lower rank (hop count from the leader) than this node.
- * If the ranks are equal, it must have a lower fingerprint. Every hop therefore makes progress, so the route
- * has no loops and ends at the leader.
+ * The peer must have received the newest report that the leader has flooded. It must also have a lower rank
+ * (hop count from the leader) than this node, or the same rank and a lower fingerprint. Every hop therefore
+ * makes progress, so the route has no loops and ends at the leader.
  *
- * Peers that have announced the newest version are preferred. A peer that has vanished keeps its link until
- * the idle time-out, but it announces no more versions.
+ * Peers that have announced the newest version are preferred, because that is a sign of life. The link to a
+ * dead peer stays open until the idle time-out, but no new versions are announced over it.
  */
 export function nextHopOf(facts: RelayFacts, holdings: Holdings = []): RelayLink | undefined {
   const { membership, rank, fingerprint } = facts;
@@ -34,8 +37,8 @@ export function nextHopOf(facts: RelayFacts, holdings: Holdings = []): RelayLink
 }
 
 /**
- * Returns this node's direct link to the leader, if any. The link may have opened after this node's rank was
- * set, so the rank can be above 1 even when there is such a link.
+ * Returns this node's direct link to the leader, if any. Such a link can exist even if the node's rank (hop
+ * count from the leader) is above 1, because it may have opened after the rank was set.
  */
 export function leaderLinkOf({ membership, links }: RelayFacts): RelayLink | undefined {
   return links.find((link) => link.fingerprint === membership?.leaderFingerprint);
@@ -52,8 +55,8 @@ export function informedLinks(facts: RelayFacts): readonly RelayLink[] {
 
 // g[impl removal.sent-nothing-else]
 /**
- * Whether the link leads to a present member. A removed member may keep its link for a moment, but gets no
- * reports and is no route to the leader.
+ * Whether the peer is still a member of the grove. The link to a removed member may stay open for a moment,
+ * but no reports may be sent over it.
  */
 export function isOfMember({ membership }: RelayFacts, link: RelayLink): boolean {
   return membership !== null && isListed(membership.members, link.fingerprint);

@@ -4,6 +4,9 @@ export interface PublishedVersion {
   readonly hash: string;
   /** When this node published or received the version. */
   readonly publishedMs: number;
-  /** The params that the version changed. The list is empty for a version from before the node's start. */
+  /**
+   * The names of the params that this version changed. Empty if the version was published before this node
+   * started.
+   */
   readonly changed: readonly string[];
 }

@@ -1,6 +1,6 @@
 /**
- * The types and the base class that the three parts of the report relay share: pacing, routing and the loss
- * evidence. `report-relay.ts` puts the parts together.
+ * The report relay has three parts: pacing, routing and loss evidence. This file has the types and the base
+ * class that they share. `report-relay.ts` puts the parts together.
  */
 
 import type { Report, ReportsMessage, VersionId, Writable } from '../types.ts';
@@ -19,8 +19,8 @@ export interface RelayMembership {
 }
 
 /**
- * The state that all parts of the relay may read, as may other actors. Only `Routing` writes `links` and
- * `rank`, and only `Evidence` writes `known` and `lost`.
+ * The shared state of the report relay. All parts of the relay may read it, and so may other actors. Only
+ * `Routing` writes `links` and `rank`, and only `Evidence` writes `known` and `lost`.
  */
 export interface RelayFacts {
   readonly fingerprint: string;
@@ -34,8 +34,8 @@ export interface RelayFacts {
   readonly rank: number | null;
   readonly known: ByFingerprint<KnownReport>;
   /**
-   * The members to which this node has lost its last link and has not linked again, with the most recent loss
-   * last. Each member is listed at most once.
+   * The members that this node has lost: its last link to each has ended, and no new one has opened. Each
+   * member is listed once, and the most recent loss comes last.
    */
   readonly lost: readonly LostLink[];
 }
@@ -48,11 +48,11 @@ export interface RelayLink {
    * upstream neighbour in the same form.
    */
   readonly process?: Upstream;
-  /** If the peer counted as lost until this link opened, the time at which it was lost. */
+  /** If this link reconnects a peer that was lost, the time at which the peer was lost. */
   readonly lostMs?: number;
   /**
-   * The serial number (`count`) of the newest leader's report that the peer is known to have. `rank` is the
-   * peer's hop count from the leader when it had that report.
+   * The serial number (`count`) of the newest report from the leader that the peer is known to have. `rank`
+   * is the number of hops that this report took to reach the peer.
    */
   readonly leaderCount: number;
   readonly rank: number;
@@ -64,13 +64,14 @@ export interface RelayLink {
    */
   readonly unconfirmed: number | null;
   /**
-   * The peer did not confirm a batch in time. It is sent no more reports until it confirms a batch, or
-   * forwards a newer report of the leader.
+   * The peer did not confirm a batch of reports in time. This node stops routing reports through it, until
+   * the peer confirms a batch or forwards a newer report from the leader.
    */
   readonly isSilent: boolean;
   /**
-   * Set when this node has asked over this link for a newer report of the leader. It is the `count` of the
-   * leader's report that this node had then, so that it asks only once for each report.
+   * A node that has no route asks the leader to flood a new report. When it sends that request over this
+   * link, it stores here the serial number (`count`) of the leader's current report. That way it does not ask
+   * again until the leader has reported.
    */
   readonly askedCount?: number;
 }
@@ -82,39 +83,43 @@ export interface RelayLink {
 export interface KnownReport extends ReportHistory, Pick<HeardReport, 'heardMs' | 'isRelayed'> {
   readonly report: Report;
   /**
-   * The neighbour that delivered a relayed report. A report that was made while its author had no link names
-   * no upstream neighbour, and this neighbour is then used instead. Only the leader keeps this.
+   * The neighbour that delivered this report, if it did not come directly from its author. A report that was
+   * written while its author had no link names no upstream neighbour. The leader then treats the delivering
+   * neighbour as the upstream. Only the leader keeps this.
    */
   readonly deliveredBy?: Upstream;
-  /** The author's last processes before the present one, oldest first. Only the leader keeps these. */
+  /** The author's most recent processes that have ended, oldest first. Only the leader keeps these. */
   readonly ended?: readonly EndedProcess[];
   /**
-   * The boot numbers in the author's last reports. `clonedMs` is when an earlier number came back, which
-   * shows that two processes use the author's key.
+   * The boot numbers of the author's recent processes. If a report has an earlier boot number again, two
+   * processes are using the author's key. `clonedMs` is when that last happened.
    */
   readonly boots?: readonly string[];
   readonly clonedMs?: number | undefined;
   /**
-   * The losses from this author's earlier reports that the newest one has no room for, or that the author
-   * forgot in a restart. Only the leader keeps these.
+   * Lost members that the author listed in earlier reports, but not in this one. Either this report had no
+   * room for them, or the author has restarted and forgotten them. Only the leader keeps these.
    */
   readonly earlierLost?: readonly LostLink[];
 }
 
 /**
- * A member's process that has ended and was replaced by a new one. The reports of other members may still
- * name it as their upstream.
+ * A member's process that has ended and was replaced by a new one. The leader remembers it, because other
+ * members' reports may still name that process as their upstream neighbour.
  */
 export interface EndedProcess {
   readonly boot: string;
-  /** When the leader learned that this process had ended, and when the next process first reported. */
+  /**
+   * `goneMs` is when the leader learned that this process had ended. `replacedMs` is when the member's next
+   * process first reported.
+   */
   readonly goneMs: number;
   readonly replacedMs: number;
 }
 
 /**
- * A report whose signature was verified. `heardMs` is set only for an old report that a member forwards to a
- * new leader, and replaces the time of arrival.
+ * A report whose signature was verified. After a change of leader, members forward old reports to the new
+ * leader. Such a report has `heardMs`, an earlier time that is used instead of its real time of arrival.
  */
 export interface VerifiedReport {
   readonly fingerprint: string;
@@ -130,12 +135,12 @@ export type Greeting = {
 };
 
 /**
- * A `reports` message after its signatures were verified.
- * - `reports` has the valid reports that are newer than the known report of their author.
+ * A `reports` message whose signatures have been verified. Each author numbers its reports with a rising
+ * `count`.
+ * - `reports` has the valid reports that are newer than what this node has from their authors.
  * - `repeated` has the authors whose report this node already had.
- * - `leaderCount` is the `count` of the leader's report that the peer has.
- * - `recounting` has the authors that have lost their report counter, and have begun again with a lower
- *   `count`.
+ * - `leaderCount` is the `count` of the leader's report, or null if the message does not contain that report.
+ * - `recounting` has the authors that have lost their counter, and have started again with a lower `count`.
  */
 export type ReportsVerified = {
   readonly type: 'reports.verified';
@@ -161,14 +166,15 @@ export type RelayOutput =
    */
   | { readonly do: 'make-report'; readonly isForced: boolean }
   | { readonly do: 'save'; readonly fingerprints: readonly string[] }
-  /** A new report of the leader has come. */
+  /** Tells the actor that a new report from the leader has arrived. */
   | { readonly do: 'leader-heard' }
   /** Starts the timer, or restarts it if it is running. */
   | { readonly do: 'wait'; readonly timer: RelayTimer; readonly ms: number };
 
 /**
- * The base class of pacing, routing and the loss evidence. An instance lives for one event. It can change
- * only its own `State`, its own `Timer`s, and the fields of `RelayFacts` that `Owned` names.
+ * The base class of the relay's three parts: `Pacing`, `Routing` and `Evidence`. A new instance is made for
+ * each event. The types let a part change only its own `State` and `Timer`s, and those fields of the shared
+ * `RelayFacts` that it names in `Owned`.
  */
 export abstract class RelayPart<State, Timer extends RelayTimer, Owned extends keyof RelayFacts = never> {
   protected readonly state: Writable<State>;

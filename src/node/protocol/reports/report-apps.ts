@@ -1,8 +1,8 @@
 /**
- * The list of apps in a report.
+ * Writes and reads the list of apps in a report.
  *
- * Members are on metered lines, so the list is one short text: `shop:rh::AbCdE,web:uh:17:FgHiJ`. Each entry
- * has these parts, separated by colons:
+ * Some members pay for their traffic by the byte, so the list is one short text:
+ * `shop:rh::AbCdE,web:uh:17:FgHiJ`. Each app's entry has these parts, separated by colons:
  * - the app's name
  * - one letter for its state, one for its health, and further letters for flags
  * - the version that it runs, which is empty when it equals the report's `seq`
@@ -12,7 +12,8 @@
  * - the position of its maintenance window in the report's field `windows`
  * - the version of its last restart
  *
- * A reader ignores further parts and unknown flags, so a new fact about an app is a new part at the end.
+ * A reader ignores extra parts and unknown flags. So to report a new fact about an app, add a part at the
+ * end.
  */
 import { normalisePeerAddresses } from '../dialling/named-address.ts';
 import { memoized } from '../memoized.ts';
@@ -43,7 +44,7 @@ export interface ListedApp {
   readonly app: string;
   readonly state: ListedState;
   readonly health: AppHealth;
-  /** The version whose values the app runs; null when it runs none of the grove. */
+  /** The version whose values the app runs with. Null if the app does not run with values from the grove. */
   readonly seq: number | null;
   /**
    * The digests of the names of the first three grove params that the app follows. Use `listsName` to look
@@ -51,15 +52,15 @@ export interface ListedApp {
    */
   readonly follows: string;
   /**
-   * The digests of the app's params after the first three. Absent if the app follows fewer than three, or if
-   * the report had no room for the digests.
+   * The digests of the app's remaining params, after the first three. Empty if the app follows exactly three.
+   * Absent if it follows fewer, or if the report had no room for these digests.
    */
   readonly alsoFollows?: string;
   /** The report had no room for the app's params. */
   readonly areParamsCut?: true;
   /**
-   * The first twelve digits of the digest of the signed definition that runs. Absent when the assigned
-   * definition runs.
+   * If the app runs a signed definition other than the one that is assigned to the member, the first twelve
+   * digits of the running definition's digest. Otherwise absent.
    */
   readonly digest?: string;
   /** Why the app fails, encrypted for the leader. `openReason` decrypts it. */
@@ -67,8 +68,9 @@ export interface ListedApp {
   /** The member knows why the app fails, but its report had no room for the reason. */
   readonly isReasonCut?: true;
   /**
-   * `hasOwnReason` means that the sealed reason begins with Grove's own description of the failure.
-   * `tellsLeader` means that the app's definition lets the leader see the failed command's output.
+   * `hasOwnReason` means that `sealedReason` begins with a description of the failure that Grove wrote, and
+   * not with a command's output. `tellsLeader` means that the app's definition lets the leader see the output
+   * of the failed command.
    */
   readonly hasOwnReason?: true;
   readonly tellsLeader?: true;
@@ -79,20 +81,23 @@ export interface ListedApp {
   readonly failsChecks?: true;
   readonly failedChecks?: true;
   /**
-   * The app's maintenance window. While it is closed, `opensAt` says when it opens, in RFC 3339 with the
-   * member's offset.
+   * The app's maintenance window, given by the param that defines it. While the window is closed, `opensAt`
+   * says when it opens, in RFC 3339 with the member's UTC offset.
    */
   readonly window?: { readonly param: string; readonly opensAt?: string };
-  /** A change waits for the window, and the app has no other trouble. */
+  /**
+   * A change of the app is waiting for the maintenance window to open, and nothing else is wrong with the
+   * app.
+   */
   readonly awaitsWindow?: true;
   /**
-   * Set if the leader has requested a restart of the app. It is the version that was in force when the
-   * restart began, or under which the restart is still pending.
+   * Set if the leader has requested a restart of the app. It is the version that the member had when the
+   * restart began. While the restart is pending, it is the member's current version.
    */
   readonly restartSeq?: number;
   /**
-   * The restart that the leader requested has ended with a failed probation, and the app has not recovered
-   * since.
+   * The leader requested a restart, but the app did not pass its health check afterwards, and has not
+   * recovered since.
    */
   readonly hasRestartFailed?: true;
   /**
@@ -100,9 +105,12 @@ export interface ListedApp {
    * app accepts `retry`, but not `restart`.
    */
   readonly isRetryable?: true;
-  /** The entry describes the config of the program that embeds the node. */
+  /** This entry is not a real app. It describes the config of a program that embeds the node as a library. */
   readonly isConfig?: true;
-  /** The app has been on hold for 24 hours, and the hold has no end time. */
+  /**
+   * The app has been on hold for at least 24 hours with no end time, so the operator may have forgotten the
+   * hold.
+   */
   readonly isHoldForgotten?: true;
 }
 
@@ -111,7 +119,7 @@ export type SealedReason = Pick<ListedApp, 'app' | 'sealedReason' | 'hasOwnReaso
 export interface ListedApps {
   /** The member's apps, with those in trouble first. */
   readonly apps: readonly ListedApp[];
-  /** How many more apps the member has beyond those that are listed. */
+  /** The number of apps that are missing from `apps`, usually because the report had no room for them. */
   readonly cutCount: number;
   readonly hostname: string | null;
   /**
@@ -125,7 +133,8 @@ export interface ListedApps {
 export type OwnApps = ListedApps & { readonly seq: number };
 
 /**
- * The most apps that a report lists. This many entries fit in an attachment, however long their names are.
+ * The most apps that a report lists. The limit is chosen so that the list fits in an attachment even if every
+ * app has the longest possible name.
  */
 export const listedAppsMax = 160;
 const digestDigits = 12;
@@ -148,8 +157,8 @@ const flagLetters = {
 } as const;
 const flags = Object.keys(flagLetters) as (keyof typeof flagLetters)[];
 /**
- * Written in an app's entry when `alsoFollows` is empty, to tell an app without further params from one whose
- * further params were left out.
+ * Stands for an empty `alsoFollows` in an app's entry. A reader can then tell an app that has no further
+ * params from an app whose further params were left out.
  */
 const noOthers = '-';
 /**
@@ -164,7 +173,7 @@ export function isInTrouble({ state, health }: ListedApp): boolean {
   return (state !== 'running' && state !== 'waiting') || health === 'unhealthy';
 }
 
-/** Splits an app's param digests into the two parts of its list entry. */
+/** Splits an app's param digests into two parts: the first three, and the rest. */
 export function entryParams(digests: string): Pick<ListedApp, 'follows' | 'alsoFollows'> {
   if (digests.length < firstParamsCharacters) return { follows: digests };
   return {
@@ -173,16 +182,16 @@ export function entryParams(digests: string): Pick<ListedApp, 'follows' | 'alsoF
   };
 }
 
-/** Whether the entry names every param that its app follows. */
+/** Whether this entry of the list of apps names every param that the app follows. */
 export function hasAllParams({ follows, alsoFollows, areParamsCut }: ListedApp): boolean {
   return areParamsCut !== true && (alsoFollows !== undefined || follows.length < firstParamsCharacters);
 }
 
 // g[impl report.app-list]
 /**
- * Builds the report's fields for the first `count` apps. `params` says which of each app's params are listed.
- * Even with `none`, an app in trouble keeps its first three params, because an operator will want to see
- * their values.
+ * Builds the report's fields that list the first `count` apps. `params` says how many of each app's params
+ * are listed: none, the first three, or all. Even with `none`, an app in trouble keeps its first three
+ * params, because an operator will want to see their values.
  */
 export function runsFields(own: OwnApps, count: number, params: 'none' | 'first' | 'all') {
   const windows = [...new Set(own.apps.slice(0, count).flatMap((listed) => windowText(listed) ?? []))];
@@ -199,7 +208,8 @@ export function runsFields(own: OwnApps, count: number, params: 'none' | 'first'
 }
 
 /**
- * Builds the field `reasons`, in which each sealed reason has the same index as its app in the list of apps.
+ * Builds the field `reasons`, which has the encrypted reason why each app fails. A reason has the same index
+ * as its app has in the list of apps.
  */
 export function reasonFields(apps: readonly ListedApp[]): ReportFields {
   const end = apps.findLastIndex((app) => app.sealedReason !== undefined) + 1;
@@ -258,8 +268,8 @@ function entryOf(listed: ListedApp, reportSeq: number, windows: readonly string[
 const attachedStates = attachmentReader('states', (fields) => fields);
 
 /**
- * Returns the object that holds the fields about the states of apps. That is the attachment `states` if the
- * report has one, and otherwise the report itself.
+ * Returns the object from which to read the list of apps and their troubles. That is the attachment `states`
+ * if the report has one, and otherwise the report itself.
  */
 export function stateFieldsOf(report: ReportFields | Pick<ReportFacts, 'seq'>): ReportFields {
   return attachedStates(report) ?? report;
@@ -294,8 +304,8 @@ function readList(fields: ReportFields, seq: number): ListedApps | null {
   }
   return {
     apps: [...apps.values()],
-    // An entry that this release cannot read, because a newer release wrote it, is counted with the apps that
-    // did not fit into the report.
+    // A newer release may write entries that this one cannot read. Count them like apps that did not fit into
+    // the report.
     cutCount: Math.max(0, typeof runs_cut === 'number' ? runs_cut : 0) + entries.length - apps.size,
     hostname: typeof host === 'string' && hostnamePattern.test(host) ? host : null,
     ...(typeof addr === 'string' && { addresses: normalisePeerAddresses(addr.split(',', addressesMax)) }),

@@ -1,13 +1,13 @@
 /**
- * The parts of a report that travel beside it.
+ * Attachments hold the data that is too long for a report, and are sent separately from it.
  *
- * A report has at most 1,920 bytes, and is sent again after every publish. The lists of a site with many apps
- * are longer than that, rarely change, and are the same on most sites. So such a list is an attachment: a
- * JSON object whose text is cut into chunks. The report names the chunks by their digests, and a link carries
- * each chunk once (`wire/link-chunks.ts`).
+ * A report has at most 1,920 bytes, and is sent again after every publish. On a site with many apps, the
+ * lists of apps and params are longer than that. But they rarely change, and are the same on most sites. So
+ * such a list becomes an attachment: a JSON object whose text is cut into chunks. The report names the chunks
+ * by their digests, and each chunk is sent only once over a link (`wire/link-chunks.ts`).
  *
  * What must always hold:
- * - A chunk is found only by its digest, so the report's signature covers its attachments.
+ * - A chunk is looked up only by its digest, so the report's signature also protects the attachments.
  * - A report is still correct when its attachments are missing, because its own fields say which lists are
  *   incomplete.
  */
@@ -23,16 +23,16 @@ export type ReportFields = JsonObject;
 export type Chunks = { readonly [digest: string]: string };
 
 /**
- * The size limit of one attachment. The attachments `states` and `params` may each use half of the chunks
- * that a report can name. The attachment `status` gets the chunks that those two leave unused.
+ * The size limit of one attachment. A report can name at most `reportChunksMax` chunks. The attachments
+ * `states` and `params` may each use half of them, and the attachment `status` gets what is left.
  */
 export const attachmentBytesMax = (reportChunksMax / 2) * chunkCharactersMax;
 const digestBytes = 12;
 const digestCharacters = (digestBytes / 3) * 4;
 
 /**
- * A report holds its chunks under this symbol, which keeps them out of its JSON and cannot be forged by a
- * peer.
+ * The key under which a report object holds its chunks in memory. It is a symbol, so that the chunks stay out
+ * of the report's JSON, and so that a peer cannot set the property.
  */
 const chunksKey = Symbol('chunks');
 
@@ -57,12 +57,15 @@ export function chunkDigest(text: string): string {
   return encodeBase64url(sha256(utf8Bytes(text)).subarray(0, digestBytes));
 }
 
-/** The chunks of this report that this node holds. */
+/** Returns the report's chunks, as far as this node has them. */
 export function chunksOf(report: object): Chunks {
   return Reflect.get(report, chunksKey) ?? {};
 }
 
-/** The report with its missing chunks filled in from `available`. */
+/**
+ * Returns the report with any chunks that it lacks filled in from `available`. The given report is not
+ * changed.
+ */
 export function withChunks<Said extends object>(report: Said, available: Chunks): Said {
   const held = chunksOf(report);
   const found = [...namedChunks(report), ...(derivedField(report)?.slice(0, 1) ?? [])].filter(
@@ -94,9 +97,9 @@ export function derivedField(report: object): readonly [digest: string, mask: st
 }
 
 /**
- * Returns the chunks that are sent with this report, each with its digest. The chunk that the leader computes
- * itself (see `derivedField`) is never sent, even if an attachment names it too, because it may be too long
- * for one message.
+ * Returns the chunks to send with this report, each with its digest. The chunk that the leader computes
+ * itself (see `derivedField`) is always left out, because it may be too long for one message. That holds even
+ * if an attachment happens to contain the same chunk.
  */
 export function carriedChunks(report: object): readonly (readonly [string, string])[] {
   const [derived] = derivedField(report) ?? [];
@@ -106,7 +109,8 @@ export function carriedChunks(report: object): readonly (readonly [string, strin
 }
 
 /**
- * Size of the cache of parsed attachments, per name. The sites of a fleet share a few distinct attachments.
+ * How many parsed attachments each reader caches. A small cache is enough, because most sites of a fleet send
+ * identical attachments.
  */
 const cachedMax = 64;
 

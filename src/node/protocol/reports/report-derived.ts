@@ -2,11 +2,13 @@
  * Lets the leader work out which params a member's signed apps follow, so that the member need not send that
  * list.
  *
- * The leader has published the definitions of these apps. So the member and the leader can each build the
- * same text from the definitions, in the format of the attachment `params`, and the report's field `derived`
- * needs only the text's digest. A bit mask after the digest marks the assigned apps that the text leaves out,
- * such as an app that still runs an earlier definition. The params of those apps are sent in the normal way,
- * like those of local apps.
+ * The leader has published the definitions of these apps, so both sides have them. Each side builds the same
+ * text from the definitions, in the format of the attachment `params`. The member then sends only the text's
+ * digest, in the report's field `derived`.
+ *
+ * Some apps must be left out of the text, for example an app that still runs an earlier definition. A bit
+ * mask after the digest says which ones. The member sends their params in the normal way, like those of local
+ * apps.
  *
  * What must always hold: the leader uses the text that it has built only if its digest equals the reported
  * one. Otherwise the leader treats these params as unknown.
@@ -27,7 +29,7 @@ import {
   readParams,
 } from './report-params.ts';
 
-/** The grove params that a definition names. */
+/** The grove params that an app follows according to its definition. */
 export interface DeclaredParams {
   readonly follows: readonly string[];
   readonly required: readonly string[];
@@ -47,8 +49,8 @@ const lists = ['follows', 'checked', 'required'] as const;
 
 // g[impl report.derived]
 /**
- * Divides the params of a report's author into those that the leader can derive, and the rest. Returns null
- * if the leader can derive none.
+ * Divides the params that this node's apps follow into two sets: those that the leader can derive from signed
+ * definitions, and the rest, which must be sent. Returns null if the leader can derive none.
  */
 export function divideParams(all: FollowedParams, assigned: readonly AssignedParams[]) {
   const reported = new Map(lists.map((list) => [list, digestsIn(all[list])]));
@@ -76,8 +78,9 @@ export function divideParams(all: FollowedParams, assigned: readonly AssignedPar
 
 // g[impl report.derived]
 /**
- * Computes the chunks that the leader can build from the definitions of a member's assigned apps. They
- * include an empty attachment `params`, which is what a member with only signed apps attaches.
+ * Runs on the leader, and builds the chunks that a member does not send, from the definitions of the member's
+ * assigned apps. The result includes the chunk of an empty attachment `params`, because a member that has
+ * only signed apps names that chunk in its report.
  */
 export function deriveChunks(mask: string, assigned: readonly AssignedParams[]): Chunks {
   const included = ascending(assigned).filter((_, index) => !hasBit(mask, index));
@@ -89,16 +92,17 @@ export function deriveChunks(mask: string, assigned: readonly AssignedParams[]):
 
 const derivedParams = chunksReader((report) => derivedField(report)?.slice(0, 1) ?? [], readParams);
 /**
- * Caches the union of attached and derived params. Members with the same apps share both objects, and so
- * share the result.
+ * Merges the params from a report's attachment with the params that the leader has derived. The result is
+ * cached, and members with the same apps share it, because they pass the same two objects.
  */
 const unionWith = memoized((one: FollowedParams) =>
   memoized((other: FollowedParams) => united([one, other])),
 );
 
 /**
- * Returns the params that a report's apps follow, merged from its attachment and from the chunk that the
- * leader derives. This node may lack either part, and `isWhole` says whether the result is complete.
+ * Returns the params that the author's apps follow. They come from two places: the report's attachment
+ * `params`, and the chunk that the leader derives from signed definitions. This node may lack either of them,
+ * so `isWhole` says whether the result is complete.
  */
 export function paramsOfReport(report: object): {
   readonly params: FollowedParams | null;
@@ -110,9 +114,9 @@ export function paramsOfReport(report: object): {
 }
 
 /**
- * Compresses a list of param digests to the form `MASK:OTHERS`. The mask has one bit for each app in
- * `derived`, which is set if all params of that app are in the list. `OTHERS` has the remaining digests.
- * Returns null if no bit would be set.
+ * Compresses a list of param digests by naming whole apps instead of their params. The result has the form
+ * `MASK:OTHERS`. The mask has one bit for each app in `derived`, and the bit is set if the list contains all
+ * params of that app. `OTHERS` has the remaining digests. Returns null if no bit would be set.
  */
 export function shortenedList(digests: string, derived: FollowedParams): string | null {
   const [listed, apps] = [digestsIn(digests), digestsByApp(derived)];

@@ -1,13 +1,14 @@
 /**
- * Notices in a report about the site's own files, such as content that was set aside or left in place. The
- * paths are those of signed sources, and so are no secret.
+ * When an app is about to place a file, the site may already have its own content at that path. A notice in
+ * the report tells the leader what happened, for example that the content was backed up (set aside) or left
+ * alone. The paths are no secret, because they come from signed sources.
  */
 import { utf8Length } from '../encoding/bytes.ts';
 import { isCount } from '../encoding/strict-json.ts';
 import { isName } from '../payload/names.ts';
 import type { Json } from '../types.ts';
 
-/** The words for each kind of notice, with the most important kind first. */
+/** The text that an operator sees for each kind of notice. The most important kind comes first. */
 const noticeWords = {
   'no-journal': () => 'the undo could not read its journal, so files of the undone change may remain',
   'too-large': (files: string) =>
@@ -20,7 +21,10 @@ const kinds = Object.keys(noticeWords) as readonly FileNotice['kind'][];
 export interface FileNotice {
   readonly app: string;
   readonly kind: keyof typeof noticeWords;
-  /** The path of one of the `count` files, or empty if the notice names no file. */
+  /**
+   * The notice is about `count` files, and this is the path of one of them. Empty if the notice names no
+   * file.
+   */
   readonly path: string;
   readonly count: number;
 }

@@ -1,21 +1,24 @@
-/** What a report says about files: how far the fetch of an app is, and which sources its author holds. */
+/**
+ * What a report says about the files of signed apps: how far each download (fetch) has got, and which sources
+ * the member already has.
+ */
 import { isCount, isObject } from '../encoding/strict-json.ts';
 import type { Json, ReportFacts } from '../types.ts';
 import { nameDigest } from './report-params.ts';
 
 export type FetchProgress = {
-  /** The fetched tenths of the files, from 0 to 9. */
+  /** How much has been fetched, in tenths of the total, from 0 to 9. */
   readonly tenths: number;
-  /** The size of the files. Absent until their manifests have come. */
+  /** The total size of the files. Absent until their manifests have arrived. */
   readonly bytes?: number;
   /**
-   * Why nothing arrives: `no-holder`, `wrong-bytes`, `no-room`, `not-written` or `bad-manifest`. Absent while
-   * the fetch makes progress.
+   * Why the fetch is stuck: `no-holder`, `wrong-bytes`, `no-room`, `not-written` or `bad-manifest`. Absent
+   * while the fetch makes progress.
    */
   readonly obstacle?: string;
   /** How many bytes have to be freed, if the obstacle is `no-room`. */
   readonly missing_bytes?: number;
-  /** All files are here, and the app is putting them in place. */
+  /** All files have arrived, and the app is putting them in place. */
   readonly is_placing?: true;
 };
 
@@ -34,10 +37,10 @@ export function readFetchProgress(value: Json | undefined): FetchProgress | null
 
 // g[impl fetch.copies]
 /**
- * Encodes the report's field `holds`, which says which of the version's sources (the files of apps) this node
- * has. The field is a digest of the list of sources, followed by one bit for each source. It names no
- * version, so it stays valid across versions with the same sources. Returns undefined if the node has none of
- * them.
+ * Encodes the report's field `holds`, which says which sources (the files of signed apps) this node has.
+ * `named` lists all sources of the current version. The field is a digest of that list, followed by one bit
+ * for each source. It contains no version number, so it stays valid for later versions with the same sources.
+ * Returns undefined if the node has none of the sources.
  */
 export function holdsField(
   named: readonly string[],
@@ -47,7 +50,7 @@ export function holdsField(
   return bits === 0n ? undefined : `${nameDigest(named.join())}:${bits.toString(16)}`;
 }
 
-/** Returns the sources in `named` that none of these reports' authors holds. */
+/** Returns the sources in `named` that no member has, according to these reports. */
 export function unheldSources(
   named: readonly string[],
   reports: readonly (Pick<ReportFacts, 'seq'> & { readonly holds?: Json })[],

@@ -1,17 +1,20 @@
 /**
- * The field `healed` of a report says when the member rebuilt its damaged database, and which data it lost.
- * The field holds names, but no values.
+ * A member heals when it rebuilds its damaged database. The report's field `healed` says when that happened,
+ * and which data was lost. It holds names, but no values.
  *
- * An operator can dismiss such a loss on the leader, and a later leader must know of the dismissal too. So
- * the leader's report lists the loss in its field `dismissed`, until the member has stored the dismissal and
- * includes it in its own reports.
+ * An operator can dismiss the data loss on the leader. A future leader must know of the dismissal too, so the
+ * member itself has to remember it. The leader therefore lists the loss in its own report, in the field
+ * `dismissed`. It does so until the member has stored the dismissal and includes it in its reports.
  */
 import { isObject } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { isName } from '../payload/names.ts';
 import type { Json } from '../types.ts';
 
-/** Something that a healing lost: a local app, or, with `param`, a value that was set on site. */
+/**
+ * Something that was lost when the database was rebuilt. Without `param` it is a whole local app. With
+ * `param` it is one value of the app, which had been set on the site.
+ */
 export type LostPart = { readonly app: string; readonly param?: string };
 
 export interface Healing {
@@ -24,16 +27,16 @@ export interface Healing {
   readonly id: string;
   readonly lost: readonly LostPart[];
   /**
-   * The hashes by which lost values are recognised in a damaged copy, keyed by `APP/PARAM`. They are never
-   * put into a report.
+   * The hash of each lost value, keyed by `APP/PARAM`. If the value is later found in the damaged copy of the
+   * database, the hash confirms that it is the right one. The hashes are never put into a report.
    */
   readonly hashes?: { readonly [part: string]: string };
-  /** The member has heard from a leader that the loss is dismissed. */
+  /** The member has learned from a leader that an operator has dismissed the data loss. */
   readonly isDismissed?: true;
 }
 
 export interface ReportedHealing extends Healing {
-  /** The number of all lost parts, including those that `lost` has no room for. */
+  /** How many apps and values were lost in total. `lost` may name only the first few. */
   readonly lostCount: number;
 }
 
@@ -43,8 +46,8 @@ export const dismissedNamedMax = 8;
 
 // g[impl healing.told]
 /**
- * Encodes the field `healed` with as many names of lost parts as fit. Returns null if it does not fit even
- * without names.
+ * Encodes the field `healed`, and names as many of the lost apps and values as fit. Returns null if the field
+ * does not fit even without names.
  */
 export function healedField({ at, id, lost, isDismissed }: Healing, bytesMax: number): Json {
   const field = {
@@ -73,14 +76,14 @@ export function healingOf(report: object): ReportedHealing | null {
 
 // g[impl healing.dismissed]
 /**
- * Whether an operator has dismissed a member's data loss. Either the member says so itself, or the loss's id
- * equals `noted`, the id that this leader recorded as dismissed for the member.
+ * Whether an operator has dismissed a member's data loss. Either the member's report says so, or this leader
+ * has recorded the dismissal itself. `noted` is the id of the loss in the leader's record, if it has one.
  */
 export function isLossDismissed({ id, isDismissed }: Healing, noted: string | undefined): boolean {
   return isDismissed === true || noted === id;
 }
 
-/** The ids in the field `dismissed` of a leader's report. */
+/** Returns the ids of the data losses that an operator has dismissed, as the leader's report lists them. */
 export function dismissedIn(report: object): readonly Json[] {
   const { dismissed } = report as { readonly dismissed?: Json };
   return Array.isArray(dismissed) ? dismissed : [];
@@ -93,7 +96,7 @@ function readPart(value: Json): LostPart[] {
   return [isName(param) ? { app, param } : { app }];
 }
 
-/** The lost parts as a list in words. */
+/** Lists the lost apps and values in words, for a message to an operator. */
 export function describeLostParts({ lost, lostCount }: Pick<ReportedHealing, 'lost' | 'lostCount'>): string {
   const named = lost.map(({ app, param }) =>
     param === undefined ? `the local app ${app}` : `the value of ${param} that was set on site for ${app}`,

@@ -1,7 +1,7 @@
 /**
- * The files that a member still has although their signed definitions have dropped them. A report names the
- * first ones as `APP:PATH`, and counts the others. The paths are no secret, because every member can read
- * every signed definition.
+ * When a signed definition stops listing a file, the file may be left behind on the member. A report names
+ * the first few such files as `APP:PATH`, and counts the others. The paths are no secret, because every
+ * member can read every signed definition.
  */
 import { utf8Length } from '../encoding/bytes.ts';
 import { isName } from '../payload/names.ts';
@@ -14,13 +14,13 @@ export interface LeftFile {
 
 export interface LeftFiles {
   readonly named: readonly LeftFile[];
-  /** How many more files there are, for which the report had no room. */
+  /** The number of further files, which the report had no room to name. */
   readonly cutCount: number;
 }
 
 /**
- * The most bytes that a report spends on naming files that their definitions have dropped. The rest is kept
- * for the fields that the leader needs for its decisions.
+ * The most bytes that a report spends on files that were left behind. The limit keeps room for the fields
+ * that the leader needs for its decisions.
  */
 const leftBytesMax = 400;
 const pathCharactersMax = 200;
@@ -44,8 +44,8 @@ export function leftFields(files: readonly LeftFile[], bytesMax: number): JsonOb
 }
 
 /**
- * Reads the list of files that a member still has although their definitions have dropped them. Returns null
- * if the report has no such list. A malformed entry is counted with the files that did not fit.
+ * Reads the list of files that were left behind on a member after their definitions dropped them. Returns
+ * null if the report has no such list. A malformed entry is counted like a file that did not fit.
  */
 export function readLeftFiles({ left, left_cut: cut }: JsonObject): LeftFiles | null {
   if (!Array.isArray(left)) return null;

@@ -2,12 +2,14 @@
  * Decides when this node makes its own report.
  *
  * The leader should learn of a change within seconds, but a flapping app or a burst of publishes must not
- * flood the grove. So a request for a report is debounced, and each report is followed by a rest, in which no
- * other report is made. The rest doubles while the reported facts keep changing. After a publish the farthest
- * members report first, so that each nearer member can forward their reports in one message with its own.
+ * flood the grove. So requests for a report are debounced, and each report is followed by a rest: a period in
+ * which no other report is made. The rest doubles as long as the reported facts keep changing.
  *
- * What must always hold: while a report is due, either the timer `report` is running, or a burst of publishes
- * is delaying the report, for at most `burstMax`.
+ * After a publish, the members that are farthest from the leader report first. Each nearer member can then
+ * forward their reports and its own in one message.
+ *
+ * What must always hold: a report that is due is never forgotten. Either the timer `report` is running, or a
+ * burst of publishes is delaying the report, for at most `burstMax`.
  */
 import { backOffMs } from '../back-off.ts';
 import { travelMsMax } from './member-losses.ts';
@@ -21,25 +23,29 @@ export interface PacingState {
    * only if one has.
    */
   readonly due: 'publish' | 'change' | null;
-  /** The timer `report` is running, either until the report is made or until the rest after it is over. */
+  /**
+   * Whether the timer `report` is running. That timer is used both for the delay before a report, and for the
+   * minimum wait after one.
+   */
   readonly isPaced: boolean;
   readonly restMs: number;
   /**
-   * Whether a burst of publishes is under way. `on` means that publishes are following each other closely.
-   * `holding` means the same, and that a due report is being delayed until the burst ends.
+   * Whether a burst of publishes is under way, which means that publishes follow each other closely. The
+   * value is `on` during a burst, and becomes `holding` once a report is due and must wait for the burst to
+   * end.
    */
   readonly burst: 'none' | 'on' | 'holding';
   /**
-   * The apps that have shortened the rest between two reports since the last new version (see `hurry`). An
-   * app is listed once for each time that it did so.
+   * The apps that have made this node report early (see `hurry`) since the last new version. An app is listed
+   * once for each time that it did so.
    */
   readonly hurriedBy?: readonly string[];
 }
 
 /**
- * How often one app may shorten the rest between two reports under one version. Four is enough for a first
- * release that fails, which has four results to report: the installation, the change, the undo, and the
- * undo's probation.
+ * How often one app may make this node report early (see `hurry`) before the next version arrives. Four is
+ * enough for an app whose first release fails. That case has four results to report: the installation, the
+ * change, the undo, and the health check after the undo.
  */
 const hurriesPerAppMax = 4;
 const hurriesMax = 32;
@@ -59,25 +65,27 @@ export const pacingTimes = {
   /** The delay of a report after any change other than a publish. */
   afterChange: 700,
   /**
-   * The rest between two reports. It doubles with each report that directly follows a rest, up to `restMax`.
+   * The shortest time between two reports. While changes keep causing reports, the time doubles with each
+   * report, up to `restMax`.
    */
   rest: 1_000,
   restPerMember: 1.5,
   restMax: 60_000,
   /**
-   * A burst of publishes is over after this time without a publish. A large grove waits `restPerMember` for
-   * each member if that is longer.
+   * A burst of publishes counts as over when nothing was published for this long. In a large grove the time
+   * is `restPerMember` times the number of members, if that is longer.
    */
   pause: 500,
   /**
    * The longest time that a burst of publishes may delay a report. It is chosen so that the report reaches
-   * the leader within five seconds, even if one neighbour fails to confirm it and it has to take another
+   * the leader within five seconds, even if one neighbour does not answer and the report must take another
    * route.
    */
   burstMax: 3_300,
   /**
-   * The delay of a second report after the node starts. After a quick restart, the first report may arrive
-   * too soon after the loss of the node's links to prove that the node is running. The second one proves it.
+   * A node sends a second report this long after it starts. After a quick restart, the first report arrives
+   * just after the node's old links were lost. The leader cannot tell it from a report that was in transit
+   * when the node died. The second report proves that the node is running.
    */
   afterStart: travelMsMax + 1_000,
   leaderPulse: 5 * 60_000,
@@ -89,8 +97,8 @@ export const idlePacing: PacingState = { due: null, isPaced: false, restMs: paci
 export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' | 'pulse'> {
   // g[impl report.when]
   /**
-   * Schedules a report. If the timer `report` is already running, the request waits for it. The exception is
-   * a publish during a long rest between reports, which restarts the timer with a short delay.
+   * Schedules a report. If the timer `report` is already running, the report is made when the timer fires.
+   * But a publish does not wait for a long back-off: it restarts the timer with a short delay.
    */
   request(why: 'publish' | 'change'): void {
     const { due, isPaced, restMs } = this.state;
@@ -104,9 +112,10 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
   }
 
   /**
-   * Shortens a long rest between reports when an app's run or probation has ended, because an operator may be
-   * waiting for that result. The rest is often long by then, because the progress of a fetch has caused many
-   * reports. Only a few such shortcuts are allowed for each version, so a flapping app is still rate-limited.
+   * Makes this node report early when an app has finished a run or its probation, because an operator may be
+   * waiting for that result. The back-off between reports is often long by then, because the progress of a
+   * fetch has caused many reports. An app may do this only a few times for each version, so a flapping app is
+   * still rate-limited.
    */
   hurry(app: string): void {
     const { restMs, hurriedBy = [] } = this.state;
@@ -121,8 +130,8 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
   }
 
   /**
-   * Asks for another report after the shortest rest, because the last report did not have room for
-   * everything.
+   * Schedules another report as soon as the rate limit allows, because the last report had no room for all
+   * lost members.
    */
   requestRemainder(): void {
     this.state.due ??= 'change';
@@ -147,15 +156,16 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
     return false;
   }
 
-  /** Nothing had changed and no report was sent, so the back-off starts anew. */
+  /** Resets the back-off between reports. Called when a report was skipped because nothing had changed. */
   noteUnchanged(): void {
     this.#resetRest(pacingTimes.rest);
   }
 
   // g[impl report.burst]
   /**
-   * Notes a publish, which may begin a burst. A publish soon after a report is likely to be followed by
-   * another, which would outdate the next report at once.
+   * Detects a burst of publishes, or extends one that is under way. If a publish comes soon after this node's
+   * last report, more publishes are likely to follow. A report made now would soon be outdated, so reports
+   * wait until the burst ends.
    */
   notePublish(): void {
     const { burst, isPaced, due, restMs } = this.state;

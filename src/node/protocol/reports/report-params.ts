@@ -1,7 +1,7 @@
 /**
- * The grove params that a member's apps follow. A report names a param by a digest of five characters. The
- * attachment `params` lists the digests for each app. It changes only when an app's definition changes, or
- * when an app starts or stops following a param.
+ * Encodes which grove params a member's apps follow. To save room, a report identifies a param by a
+ * five-character digest of its name. The attachment `params` lists these digests for each app. That
+ * attachment changes only when an app's definition changes, or when an app starts or stops following a param.
  */
 import { encodeBase64url } from '../encoding/base64.ts';
 import { isObject } from '../encoding/strict-json.ts';
@@ -23,8 +23,8 @@ export interface FollowedParams {
 }
 
 /**
- * The field `uses` of the attachment `params` has one digit for each param. These bits of the digit say
- * whether the param is in the lists `checked` and `required`.
+ * The attachment `params` has a field `uses`, with one digit for each param. The digit is a bit mask that
+ * says whether the param is in the list `checked`, the list `required`, or both.
  */
 const useBits = { checked: 1, required: 2 };
 
@@ -35,8 +35,8 @@ const useBits = { checked: 1, required: 2 };
  * digit for each param that says which lists it is in.
  */
 export function paramsAttachment({ byApp, follows, ...lists }: FollowedParams): ReportFields {
-  // Sort the apps by name. A report lists the apps in trouble first, but a failure must not change this
-  // attachment.
+  // Sort the apps by name. They arrive with the apps in trouble first, but this attachment must stay the same
+  // when an app fails.
   const apps = Object.fromEntries([...byApp].sort(([left], [right]) => (left < right ? -1 : 1)));
   const ofApps = digestsIn(Object.values(apps).join(''));
   const others = [...digestsIn(follows)].filter((digest) => !ofApps.has(digest));
@@ -79,23 +79,26 @@ export function listsDigest(digests: string, digest: string): boolean {
 
 // g[impl trial.patterns]
 /**
- * Returns every entry by which a report can say that its author follows this param: the param's name, and
- * each pattern that matches the name, such as `flag-*`. Without a `value`, the param is treated as a plain
- * one, not as a secret. A signed app has only its name, because patterns never match signed apps.
+ * A report can list a param by its name, or by a pattern that matches the name, such as `flag-*`. This
+ * returns all such forms for one param. Patterns for secrets have a form of their own, so `value` is needed
+ * to tell a secret from a plain param. Without `value`, the param counts as plain. If the param is a signed
+ * app, only its name is returned, because patterns never match signed apps.
  */
 export function listedForms(name: string, value: Value | undefined): readonly string[] {
   if (value?.kind === 'app') return [name];
   const patterns = Array.from(name, (_letter, index) => `${name.slice(0, index + 1)}*`);
-  // A program's own pattern always ends in `-*`. For secrets, though, the patterns of the secrets that the
-  // program is granted may narrow the pattern, and the narrower one may have its `*` anywhere after a dash.
+  // A program can only watch patterns that end in `-*`. But it receives only the secrets that it is granted,
+  // and the report then lists the grant's pattern if that is narrower. A grant's pattern may have its `*`
+  // anywhere after a dash, as in `db-pass*`.
   return value !== undefined && isSealed(value)
     ? [name, ...patterns.filter((pattern) => pattern.includes('-')).map(patternWithSecrets)]
     : [name, ...patterns.filter((pattern) => pattern.endsWith('-*'))];
 }
 
 /**
- * Returns `listedForms` for a param that a change touches. If the change removes the param, its value from
- * before the change decides whether it is plain, a secret or a signed app.
+ * Returns `listedForms` for a param that a change touches. The forms depend on the param's kind: plain,
+ * secret or signed app. If the change removes the param, the kind is taken from the payload `before` the
+ * change.
  */
 export function listedFormsIn(name: string, after: Payload, before = after): readonly string[] {
   return listedForms(name, knownValues(after).get(name) ?? knownValues(before).get(name));
@@ -104,8 +107,8 @@ export function listedFormsIn(name: string, after: Payload, before = after): rea
 const knownValues = memoized(oneValueByName);
 
 /**
- * Returns the form in which a report lists a pattern, such as `flag-*`, if the watching program also receives
- * the secrets that match the pattern.
+ * A program that embeds a node can watch a pattern of names, such as `flag-*`. If it also receives the
+ * secrets that match, its report lists the pattern in the form that this function returns.
  */
 export function patternWithSecrets(pattern: string): string {
   return `secret:${pattern}`;
@@ -124,8 +127,8 @@ export function nameDigests(names: readonly string[] = []): string {
 }
 
 /**
- * Returns the upper 30 bits of the name's FNV-1a hash, in base64url. About 250 such digests fit in a report,
- * where only 20 long names would.
+ * Returns the upper 30 bits of the name's FNV-1a hash, in base64url. A report has room for about 250 such
+ * digests, but for only 20 long names.
  */
 export function nameDigest(name: string): string {
   let hash = 0x81_1c_9d_c5;

@@ -12,14 +12,14 @@ import { errorExcerpt, withoutMiddle } from './short-output.ts';
 
 export const reasonBytesMax = 300;
 /**
- * The most lines of a command's output that the reason for a failure may have. These lines then fit on a
- * screen of 24 lines, together with Grove's advice and the error of `seedling-ctl`.
+ * The most lines of a command's output in the reason for a failure. The limit lets the output fit on a screen
+ * of 24 lines, together with Grove's advice and the error message of `seedling-ctl`.
  */
 export const reasonLinesMax = 6;
 
 /**
- * The most bytes of a sealed reason, for Grove's own words and the output together. `openReason` reads no
- * more than this.
+ * The most bytes in the text of a reason, which is Grove's description of the failure plus the command's
+ * output. `openReason` cuts a longer text to this size.
  */
 const sealedBytesMax = 421;
 /** A path or an address is not shortened below this length. */
@@ -28,11 +28,11 @@ const wordBytesMin = 40;
 /** Why an app fails. */
 export interface AppReason {
   /**
-   * Grove's own description of the failure, such as a pattern, a path, a system error or a time-out. Empty in
-   * a stored report without `hasOwnReason`.
+   * The description of the failure that Grove itself wrote. It may name a pattern, a path, a system error or
+   * a time-out. Empty if the reason comes from an old report that lacks the flag `hasOwnReason`.
    */
   readonly own: string;
-  /** What the failed command printed. Null unless the definition lets the leader see it. */
+  /** What the failed command printed. Null unless the app's definition lets the leader see the output. */
   readonly output: string | null;
   /**
    * What the undo of the change printed, if the undo has failed too. The leader receives it as the last line
@@ -43,8 +43,9 @@ export interface AppReason {
 
 // g[impl report.reason]
 /**
- * Builds the text to seal: Grove's own words on the first line, then the error from the output. The caller
- * must hide secrets first, because shortening may cut one in two.
+ * Builds the text of a reason before it is encrypted. The first line is Grove's description of the failure,
+ * and the other lines are an excerpt of the command's output. The caller must hide secrets first, because
+ * shortening may cut a secret in two, and the pieces would no longer be recognised.
  */
 export function reasonText({ own, output, ofUndo }: AppReason): string {
   const line = shortened(own.replaceAll('\n', ' '));
@@ -59,8 +60,8 @@ export function reasonText({ own, output, ofUndo }: AppReason): string {
 }
 
 /**
- * Shortens a line to `reasonBytesMax`. Long paths and addresses are cut first, because the words around them
- * give the cause and the remedy.
+ * Shortens a line to `reasonBytesMax`. Long words, such as paths and addresses, are cut first, because the
+ * text around them explains the cause and the remedy.
  */
 function shortened(line: string): string {
   let excess = utf8Bytes(line).length - reasonBytesMax;
@@ -104,8 +105,8 @@ export function sealReason(
 }
 
 /**
- * Decrypts a reason, or returns null if it was sealed for another key. The text comes from a member, and may
- * contain any character.
+ * Decrypts a reason, or returns null if it was encrypted for another key. The text is untrusted, because a
+ * member wrote it, and may contain any character.
  */
 export function openReason(text: string, place: ReasonPlace, own: Recipient): string | null {
   const plain = openSealed(text, contextOf(place), own);

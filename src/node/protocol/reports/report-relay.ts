@@ -1,13 +1,12 @@
 /**
- * The relay of reports: one function from state and event to state and outputs, without clock, randomness or
- * IO.
+ * The report relay makes this node's reports, and forwards those of other members. It is a pure function from
+ * a state and an event to a new state and outputs, and uses no clock, randomness or IO.
  *
- * It has three parts, each with its own state and timers. No part calls another: this file hands each event
- * to the parts that it concerns.
- * - `report-pacing.ts`: when this node makes its own report.
- * - `report-routing.ts`: how reports reach the leader.
- * - `loss-evidence.ts`: the newest report of each member, and what the leader needs to find out that a member
- *   is off.
+ * It has three parts, each with its own state and timers. The parts never call each other. Instead, this file
+ * passes each event to the parts that need it.
+ * - `report-pacing.ts` decides when this node makes its own report.
+ * - `report-routing.ts` gets reports to the leader.
+ * - `loss-evidence.ts` keeps the newest report of each member, and the evidence that a member is off.
  */
 import { identityConflictMs } from '../limits.ts';
 import { isListed } from '../payload/member-list.ts';
@@ -42,22 +41,28 @@ export type RelayEvent =
   | { readonly type: 'grove.left' }
   | Greeting
   /**
-   * `loss` is set if the link broke, or if the peer stops or leaves the grove. It is null if the link was
-   * closed in good order.
+   * `loss` is set if the link broke, or if the peer is shutting down or leaving the grove. It is null if the
+   * link was closed normally for any other reason.
    */
   | { readonly type: 'link.gone'; readonly linkId: string; readonly loss: Omit<LostLink, 'fp'> | null }
-  /** The peer got no link, because its program is too old. */
+  /** This node has refused a peer's connection, because the peer runs too old a release of Grove. */
   | { readonly type: 'peer.refused'; readonly fingerprint: string; readonly now: number }
   /**
-   * The apps or problems that this node's report lists may have changed. If the cause is that an app's run or
-   * probation has ended, `resultOf` names that app.
+   * This node's apps or problems may have changed, so its report may be outdated. If the cause is that an app
+   * has finished a run or its probation, `resultOf` names that app.
    */
   | { readonly type: 'facts.changed'; readonly resultOf?: string }
-  /** The wall clock was stepped: the date of the last report no longer says what this node's clock shows. */
+  /**
+   * The wall clock has jumped. The node must report again, because the date in its last report no longer
+   * matches its clock.
+   */
   | { readonly type: 'clock.moved' }
   | { readonly type: 'store.degraded' | 'store.recovered' }
   | ReportsVerified
-  /** This node's own report; null when nothing has changed. */
+  /**
+   * The actor has made this node's report. `report` is null if it skipped the report because nothing had
+   * changed.
+   */
   | { readonly type: 'report.made'; readonly report: Report | null; readonly now: number }
   /**
    * The timers of pacing. `report.due` means that the node may report again, `pause.due` that a burst of
@@ -76,8 +81,8 @@ export const relayTimes = { ...pacingTimes, ...routingTimes, ...evidenceTimes };
 
 export function initialRelay({ fingerprint, known }: Pick<RelayFacts, 'fingerprint' | 'known'>): RelayState {
   const own = known.get(fingerprint);
-  // After a restart, the members that the node's last report names as lost still count as lost, because none
-  // has linked since.
+  // After a restart, take the list of lost members from this node's last stored report. They still count as
+  // lost, because the node has no links yet.
   const lost = own === undefined ? [] : lostLinksOf(own);
   const parts = { pacing: idlePacing, routing: idleRouting, evidence: noEvidence };
   return { fingerprint, membership: null, links: [], rank: null, known, lost, isDegraded: false, ...parts };
@@ -100,7 +105,10 @@ export function handleInRelay(
   return { state, outputs };
 }
 
-/** The three parts during one event, with the copy of the state that they change. */
+/**
+ * What a handler works with during one event: the relay's three parts, and the copy of the state that they
+ * change.
+ */
 type Turn = { state: Writable<RelayState>; pacing: Pacing; routing: Routing; evidence: Evidence };
 type Handler<Event> = (turn: Turn, event: Event) => void;
 
@@ -152,8 +160,8 @@ const handlers: { [Event in RelayEvent as Event['type']]: Handler<Event> } = {
     routing.sendOwn(report);
   },
   'relay.due': ({ state, pacing, routing }, { holdings }) => {
-    // The last report was made without a route to the leader. Now that there is one, report again to name the
-    // right upstream.
+    // This node had no route to the leader when it made its last report. Now that it has one, it reports
+    // again, to name the next hop as its upstream neighbour.
     if (routing.handOn(holdings)?.process && state.evidence.lackedRoute) pacing.request('change');
   },
   'watch.due': ({ routing }) => routing.watch(),
@@ -182,38 +190,41 @@ function changeMembership({ state, pacing, routing, evidence }: Turn, membership
 
 function hear({ state, pacing, routing, evidence }: Turn, verified: ReportsVerified): void {
   const { linkId, reports, batch, recounting = [], now } = verified;
-  // A leader's report is flooded, and only members' reports come in batches. So a peer that sends our
-  // leader's report in a batch takes our leader for an ordinary member. Ignore that peer's rank, which is its
-  // distance from a different leader.
+  // Only the reports of ordinary members travel in batches, and the leader's report is flooded. So if a batch
+  // contains our leader's report, the sender must be following a different leader. Ignore the sender's rank,
+  // because it is the distance from that other leader.
   const message = batch === undefined ? verified : { ...verified, leaderCount: null };
   const leader = state.membership?.leaderFingerprint;
   if (leader === undefined) return;
   const known = (author: string) => state.known.get(author)?.report;
   const from = state.links.find((link) => link.linkId === linkId);
-  // A batch from this node's own upstream neighbour shows that the neighbour now reaches the leader through
-  // this node. Report again with another upstream, because two members must not each rely on the other to
-  // report their loss.
+  // This node's upstream is the neighbour through which it reaches the leader. If that neighbour sends a
+  // batch here, the route has reversed. Report again with another upstream. Otherwise each of the two members
+  // would rely on the other to report it as lost.
   if (batch !== undefined && evidence.isUpstream(from)) pacing.request('change');
   routing.hearNumbers(message);
   const taken = batch === undefined ? reports : reports.filter(({ fingerprint }) => fingerprint !== leader);
   const fresh = taken.filter(({ fingerprint, report }) => report.count > (known(fingerprint)?.count ?? -1));
-  // A report with a higher count but an older version was made before its author lost its report counter. It
-  // is being sent back to the author as a reminder of the count that it must exceed.
+  // Find the reports that have a higher serial number (`count`) than the known one, but an older version.
+  // Such a report was written before its author lost its report counter. A peer is sending it back to the
+  // author, to remind the author which count it must exceed.
   const reminders = fresh.filter(({ fingerprint, report }) => report.seq < (known(fingerprint)?.seq ?? 0));
   evidence.keep(fresh, now, from);
   routing.remind(linkId, recounting);
   if (batch === undefined) for (const { fingerprint } of reminders) routing.passReminder(fingerprint, linkId);
   const authors = fresh.map(({ fingerprint }) => fingerprint);
-  // A peer has sent one of this node's own reports with a higher count than this node knows, so this node has
-  // lost its report counter. Report again, with a count above that one.
+  // A peer has sent back one of this node's own reports, and its serial number (`count`) is higher than any
+  // that this node remembers. So this node has lost its report counter. Report again, with a count above that
+  // one.
   if (authors.includes(state.fingerprint)) pacing.request('publish');
   routing.relay(message, authors);
 }
 
 // g[impl report.conflicts]
 /**
- * Returns the members whose key is used by two processes. This node may have seen that itself (`own`), other
- * members may report it, or the member's own reports may show it.
+ * Returns the members whose key is being used by two processes at once. There are three sources: what this
+ * node has seen itself (`own`), what other members report, and alternating boot numbers in the member's own
+ * reports.
  */
 export function conflictsOf(
   known: RelayState['known'],

@@ -1,7 +1,7 @@
 /**
- * The field `returned` of a report lists machines that were replaced and then came back, and whose keys the
- * author has refused. This is a separate field instead of a code in `problems`, because nothing is wrong with
- * the author itself.
+ * A machine that was replaced may come back and try to connect with its old key. A node that refuses such a
+ * machine lists it in the report's field `returned`. This is a separate field instead of a code in
+ * `problems`, because nothing is wrong with the reporting node itself.
  */
 import { isCount } from '../encoding/strict-json.ts';
 import type { Json, ReportFacts } from '../types.ts';
@@ -9,8 +9,8 @@ import type { ReportFields } from './report-attachments.ts';
 
 export interface ReturnedMachine {
   /**
-   * The first twelve digits of the replaced machine's fingerprint. `successor` has the first twelve digits
-   * for the member that has taken over its label.
+   * `former` identifies the replaced machine, and `successor` the member that has taken over its label. Each
+   * is the first twelve digits of a fingerprint.
    */
   readonly former: string;
   readonly successor: string;

@@ -5,18 +5,19 @@
  * of the grove. Sending every report over every link would cost each member traffic in proportion to the size
  * of the grove.
  *
- * So only the leader's own report is flooded over every link. Each node counts the links that this report
- * took to arrive, and calls the count its rank. Reports of members go the opposite way: a node hands them to
- * one neighbour of lower rank, in numbered batches. The neighbour confirms a batch once it has its own route
- * to the leader for those reports. Without a confirmation the batch goes to another neighbour. A node that
- * has no neighbour left asks the leader for a new report, whose flood recomputes all ranks.
+ * So only the leader's own report is flooded over every link. The number of hops that this report takes to
+ * reach a node is that node's rank. The members' reports go the opposite way: a node sends them in numbered
+ * batches to one neighbour of lower rank. The neighbour confirms (acknowledges) a batch once it has a route
+ * to the leader itself. If no confirmation comes, the batch goes to another neighbour. A node that has no
+ * neighbour left to try asks the leader to flood a new report, which recomputes all ranks.
  *
  * What must always hold:
- * - Confirmations set the pace. A link carries a bounded amount of unconfirmed reports, so a slow line never
- *   overflows its buffer.
+ * - Confirmations give backpressure. The unconfirmed bytes on a link are limited, so the buffer of a slow
+ *   connection never overflows.
  * - Reports go only to a neighbour that is nearer to the leader, so they never travel in a circle.
- * - A report stays in `outbox` or `handed` until a neighbour confirms it or a newer report of its author
- *   replaces it. The node may withdraw its own waiting report when a newer report is due.
+ * - A report stays in `outbox` or `handed` until a neighbour confirms it, or until its author writes a newer
+ *   one. The only exception is that a node may drop its own unsent report when it is about to write a newer
+ *   one.
  * - Authors sign their reports, so a relaying node can delay a report but cannot change it.
  */
 import { utf8Length } from '../encoding/bytes.ts';
@@ -48,45 +49,47 @@ export interface RoutingState {
   /** The authors whose reports are waiting to be forwarded towards the leader. */
   readonly outbox: readonly string[];
   readonly handed: readonly HandedBatch[];
-  /** For each author, the link over which its newest report was last handed on. */
+  /** For each author, the link over which this node last forwarded that author's report. */
   readonly ways: ByFingerprint<string>;
-  /** Whether the timers `relay` and `watch` run. */
+  /** `isSending` says whether the timer `relay` is running, and `isWatching` whether the timer `watch` is. */
   readonly isSending: boolean;
   readonly isWatching: boolean;
   /**
-   * Set when a neighbour's request for a newer report of the leader has passed through this node. It is the
-   * `count` of the leader's report that was the newest then, so that only one request is forwarded for each
-   * report.
+   * A node that has no route asks the leader to flood a new report. When this node forwards such a request,
+   * it stores here the serial number (`count`) of the leader's current report. That way it forwards only one
+   * request until the leader has reported again.
    */
   readonly askedCount: number;
   /**
    * Whether this node has raised its rank (its hop count from the leader) in order to route through a
-   * neighbour that is farther away. It may do so only once, until the leader's next report sets the rank
-   * again.
+   * neighbour that is farther from the leader. It may not do so again until the leader's next report has
+   * reset the rank.
    */
   readonly hasSteppedBack: boolean;
   /**
-   * On the leader, the state of flooding its own report. After each flood the leader is `resting` until the
-   * timer `telling` fires. During that rest, the state becomes `pending` if the leader has made a newer
-   * report, or `asked` if a member has requested one.
+   * Used only on the leader, to limit how often it floods its own report. After each flood, the state is
+   * `resting` until the timer `telling` fires. During that time, it becomes `pending` if the leader makes a
+   * newer report, or `asked` if a member requests one.
    */
   readonly flood: 'idle' | 'resting' | 'pending' | 'asked';
-  /** The leader's report that this node sent last. */
+  /** The report from the leader that this node flooded most recently. */
   readonly flooded: Report | null;
 }
 
-/** Reports that were handed to a neighbour, which has not confirmed them yet. */
+/** A batch of reports that was sent to a neighbour, and that the neighbour has not confirmed yet. */
 export interface HandedBatch {
   readonly linkId: string;
   readonly batch: number;
-  /** The count of each report in the batch, keyed by its author. */
+  /** The serial number (`count`) of each report in the batch, keyed by the report's author. */
   readonly counts: { readonly [fingerprint: string]: number };
   /**
    * How long the batch has waited for its confirmation. It is `new` until the timer `watch` next fires, and
    * then `due`. `late` means that it has timed out, and that its reports were queued for another neighbour.
    */
   readonly age: 'new' | 'due' | 'late';
-  /** The size of the batch, including the chunks that the link may have to carry for its reports. */
+  /**
+   * The size of the batch, including the chunks of its reports' attachments, which may have to be sent too.
+   */
   readonly bytes: number;
   /**
    * How many periods of the timer `watch` have passed since the batch was sent, or since its link last
@@ -96,31 +99,30 @@ export interface HandedBatch {
 }
 
 /**
- * The most unconfirmed bytes on one link. This is enough to fill a line of one megabit with a round trip of
- * one second.
+ * The most unconfirmed bytes on one link. This is enough to saturate a connection of 1 Mbit/s with a
+ * round-trip time of one second.
  */
 const unconfirmedBytesMax = 128 * 1_024;
 /**
- * For every this many unconfirmed bytes on a link, its time-out grows by one period of the timer `watch`.
- * This keeps a slow connection with a backlog from being mistaken for a dead one.
+ * The time-out for a confirmation grows with the link's backlog, so that a slow connection is not mistaken
+ * for a dead one. Each `bytesPerPeriod` of unconfirmed data adds one period of the timer `watch`.
  */
 const bytesPerPeriod = 2 * shortLineBytesMax;
 
-/** The times of the routing of reports, in milliseconds. */
+/** The delays and time-outs for routing reports, in milliseconds. */
 export const routingTimes = {
   /**
-   * The rest between two floods of the leader's report. Each flood sends a line over every link of the grove.
+   * The shortest time between two floods of the leader's report. Floods are expensive, because each sends a
+   * message over every link of the grove.
    */
   leaderRest: 60_000,
-  /**
-   * When a member has asked for a new report of the leader, the rest between two floods is shortened to this.
-   */
+  /** Replaces `leaderRest` when a member has lost its route and has asked the leader for a new flood. */
   answerRest: 1_000,
   /** A report waits this long before it is forwarded, so that several reports can share one message. */
   relay: 100,
   /**
-   * When a batch stays unconfirmed for one to two of these periods, all batches of its link go to another
-   * neighbour.
+   * How often this node checks for unconfirmed batches of reports. A batch times out after one to two of
+   * these periods, and all unconfirmed batches of its link then go to another neighbour.
    */
   watch: 600,
   /**
@@ -157,8 +159,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   }
 
   /**
-   * Sends a new neighbour the leader's report, and any request for a newer one that the leader has not
-   * answered yet.
+   * Sends the leader's report to a new neighbour. If this node has forwarded a request for a new flood and
+   * the leader has not answered yet, the neighbour gets that request too.
    */
   greet(link: RelayLink): void {
     this.#floodOver(link);
@@ -168,12 +170,12 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.lost-links]
   /**
-   * Removes this node's own unsent report from the outbox when its only link, to a hub, comes back. Returns
-   * whether it did.
+   * Called when a lost peer has reconnected. If that peer is a hub and this node's only link, drops this
+   * node's own unsent report from the outbox. Returns whether it did.
    *
-   * That report still lists the hub as lost. Suppose that it were sent, and this node then died before its
+   * The unsent report still lists the hub as lost. Suppose that this node sent it, and then died before its
    * next report. The hub would report this node as lost, and the leader would see two members that have lost
-   * each other. It would conclude that only their link broke, and that both are running.
+   * each other. The leader would wrongly conclude that only their link broke, and that both are running.
    */
   withdrawOwn(regainedPeer: string): boolean {
     const { fingerprint, membership, links } = this.facts;
@@ -192,9 +194,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.resend]
   /**
-   * When a link has ended, queues the reports that were recently forwarded over it again. This includes
-   * confirmed reports, because the peer's process may have died before it forwarded them. That is possible
-   * even if the peer's next process has already opened a new link.
+   * Called when a link has ended. Puts the reports that were recently forwarded over the link back into the
+   * outbox. This includes confirmed reports, because the peer may have crashed before it passed them on. That
+   * can be so even if the peer has already restarted and opened a new link.
    */
   resend({ linkId, fingerprint }: RelayLink, lostMs: number | null): void {
     const { known, membership } = this.facts;
@@ -207,7 +209,7 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     this.#queue(gone.filter((author) => (known.get(author)?.heardMs ?? 0) >= endMs - routingTimes.resend));
   }
 
-  /** Forgets the ranks, which were distances to the former leader. */
+  /** Resets all ranks after a change of leader, because they were hop counts from the former leader. */
   turnToNewLeader(): void {
     const { membership, links } = this.facts;
     this.state.flooded = null;
@@ -215,18 +217,19 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     this.facts.links = links.map((link) => ({ ...link, leaderCount: 0, rank: 0 }));
     const direct = links.find(({ fingerprint }) => fingerprint === membership?.leaderFingerprint);
     this.facts.rank = isLeading(this.facts) ? 0 : direct === undefined ? null : 1;
-    // If this node is the new leader, its waiting reports have reached their destination, so it empties its
-    // outbox. A leader has no next hop, and a node whose reports wait for a next hop confirms no batches.
+    // If this node is the new leader, the reports in its outbox have reached their destination, so drop them.
+    // Otherwise they would wait forever for a next hop, and a node in that state confirms no batches from its
+    // neighbours.
     if (isLeading(this.facts)) Object.assign(this.state, { outbox: [], handed: [] });
-    // Flood the new leader's report now. That report may have arrived before the version that made its author
-    // the leader, in which case it was not flooded then.
+    // Flood the new leader's report now. The report may have arrived before this node knew that its author is
+    // the leader, and in that case it was not flooded on arrival.
     if (direct !== undefined) this.#flood(direct.linkId);
   }
 
   // g[impl terms.keys-handed-on]
   /**
-   * Hands all known reports on to a new leader. It needs the public keys of the members that are off, and
-   * only their reports have those keys.
+   * Forwards all known reports to a new leader. The new leader needs the public keys of the members that are
+   * off, and can get those keys only from their reports.
    */
   handOnKnown(): void {
     const { known, membership, fingerprint } = this.facts;
@@ -249,8 +252,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   // The following methods handle what a neighbour sends.
 
   /**
-   * Handles the numeric fields of a message: the sender's rank, its batch number, a confirmation, and a
-   * request for a newer report of the leader.
+   * Handles everything in a message except its reports: the sender's rank, the batch number, a confirmation,
+   * and a request that the leader flood a new report.
    */
   hearNumbers({ linkId, rank, leaderCount, batch, confirms, asks, now }: ReportsVerified): void {
     if (leaderCount !== null) this.#change(linkId, { leaderCount, rank, isSilent: false });
@@ -263,14 +266,14 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   }
 
   /**
-   * Floods a new report of the leader, and queues those of members. `fresh`: the authors whose reports were
-   * new here.
+   * Passes on the reports of a received message. A new report from the leader is flooded, and the members'
+   * reports are queued for the next hop. `fresh` lists the authors whose reports were new to this node.
    */
   relay({ linkId, rank, leaderCount, batch, repeated }: ReportsVerified, fresh: readonly string[]): void {
     const leader = this.facts.membership?.leaderFingerprint ?? '';
-    // A node normally takes its rank only from a new report of the leader. But a restarted node has loaded
-    // the leader's report from its disk and has no rank, so it also takes the rank from a report that it
-    // already knows.
+    // A node normally sets its rank only when a new report from the leader arrives. But after a restart, the
+    // node has no rank, and already has the leader's report from its disk. So a node without a rank also
+    // accepts a report that it already knows.
     const setsRank = fresh.includes(leader) || (leaderCount !== null && this.facts.rank === null);
     if (setsRank && !isLeading(this.facts)) {
       this.facts.rank = rank + 1;
@@ -278,21 +281,21 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
       this.outputs.push({ do: 'leader-heard' });
       this.#flood(linkId);
     }
-    // Repeated reports in a batch are handed on too, because a neighbour repeats a report when the link that
-    // first carried it has ended.
+    // Forward the reports in a batch even if this node already had them. A neighbour sends a report again
+    // when a link has ended, because the first copy may have been lost.
     const authors = batch === undefined ? fresh : [...fresh, ...repeated];
     this.#takeBack(authors);
     this.#queue(authors.filter((author) => author !== leader));
-    // The leader's report may have shown the route that waiting reports need.
+    // The leader's report may have given this node a route, so try again to forward the waiting reports.
     if (leaderCount !== null && this.state.outbox.length > 0) this.#handOnSoon();
   }
 
   // g[impl report.reminder]
   /**
-   * Reminds authors that have lost their report counter, by sending their newest known reports back over this
-   * link. They must continue above that count, because no node accepts a report with a lower one. The leader
-   * needs no reminder, because every member that opens a link to it sends it the leader's newest report
-   * anyway.
+   * A member that has lost its report counter starts again with a low `count`, and other nodes ignore its
+   * reports as old. To remind such members of their count, this sends their newest known reports back over
+   * the link. The leader needs no reminder, because each member sends it the leader's newest report whenever
+   * a link opens.
    */
   remind(linkId: string, authors: readonly string[]): void {
     const members = authors.filter((author) => author !== this.facts.membership?.leaderFingerprint);
@@ -301,9 +304,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   }
 
   /**
-   * Forwards an old report back to its author, which has lost its report counter and learns the count from
-   * it. If this node has no link to the author, the report goes to every other neighbour, because one of them
-   * forwarded the author's last report.
+   * Forwards a reminder: an old report on its way back to an author that has lost its report counter. If this
+   * node has no link to the author, it sends the reminder to all neighbours except the sender. One of them
+   * has forwarded the author's last report, and so is nearer to the author.
    */
   passReminder(author: string, from: string): void {
     const others = this.facts.links.filter(({ linkId }) => linkId !== from);
@@ -316,8 +319,7 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   // g[impl terms.key-place] g[impl healing.dismissed]
   /**
    * Sends this node's own report. A member queues it for the next hop. The leader floods it over all links,
-   * but if its last flood was recent, a report that is not urgent waits until the rest between floods is
-   * over.
+   * but at most once in `leaderRest`, unless the report is urgent.
    */
   sendOwn(report: Report): void {
     const { flood, flooded } = this.state;
@@ -346,8 +348,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   }
 
   #floodOver({ linkId }: RelayLink): void {
-    // Over a new link, the leader sends the report that it flooded last, even if it has made a newer one
-    // since. The peer would forward a newer report, which would start a flood over every link of the grove.
+    // When a new link opens, the leader sends the report that it flooded last, even if it has made a newer
+    // one since. If it sent the newer one, the peer would pass it on, and each new link could start a flood
+    // of the whole grove.
     const report = (isLeading(this.facts) ? this.state.flooded : null) ?? this.#leaderReport?.report;
     if (report === undefined || this.facts.rank === null) return;
     this.state.flooded = report;
@@ -356,12 +359,12 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.way-lost]
   /**
-   * Asks the leader for a newer report when no neighbour has a lower rank. That report travels over working
-   * links, and so recomputes the ranks.
+   * Asks the leader to flood a new report, because this node has no working neighbour that is nearer to the
+   * leader. The flood travels only over working links, and so gives every node a usable rank again.
    *
-   * The request can be lost on a dead link, or reach a hub before that hub has a link with the leader. So it
-   * is sent once over every link, including links that open later. Otherwise the reports would wait for
-   * minutes, and their authors would count as off although they run.
+   * The request can be lost on a dead link, or reach a hub that has no link with the leader yet. So it is
+   * sent once over every link, including links that open later. If it were lost, reports would wait for
+   * minutes, and the leader would consider their authors to be off.
    */
   #ask(over: readonly RelayLink[]): void {
     const asks = this.#leaderReport?.report.count;
@@ -375,8 +378,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     const { askedCount, flooded, flood } = this.state;
     const newest = this.#leaderReport;
     if (!isLeading(this.facts)) {
-      // A member forwards a request for a newer report of the leader only if it refers to the newest one, and
-      // only once.
+      // A request for a new flood says which report from the leader the asking node already has. Drop the
+      // request if that is not the newest one, or if this node has already forwarded a request for the same
+      // report.
       if (count !== newest?.report.count || count === askedCount) return;
       this.state.askedCount = count;
       this.#ask(this.facts.links.filter((link) => link.linkId !== linkId));
@@ -405,9 +409,10 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.relay]
   /**
-   * Hands the waiting reports to the next hop, if there is one, and returns its link. Received batches are
-   * confirmed even while their reports wait for a slow line, because otherwise every site behind a hub would
-   * send its report again.
+   * Sends the waiting reports to the next hop, and returns the link to that hop, if there is one.
+   *
+   * It also confirms the batches that this node has received, even if their reports are still queued for a
+   * slow connection. Otherwise every site behind a hub would time out and send its report again.
    */
   handOn(holdings: Holdings | undefined): RelayLink | undefined {
     this.state.isSending = false;
@@ -444,9 +449,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     let [taken, lines] = [0, 0];
     const chunks = new Set<string>();
     do {
-      // If the link has reached its limit of unconfirmed bytes and all its batches have timed out, send an
-      // empty batch. The peer may have lost the numbers of the earlier batches, and confirming the empty one
-      // confirms them all.
+      // `room` is used up if the link has reached its limit of unconfirmed bytes. Here that also means that
+      // all its batches have timed out, so send an empty batch. The peer may have lost the numbers of the
+      // earlier batches, and its confirmation of the empty batch covers them all.
       const authors = room > 0 ? outbox.slice(taken, taken + reportsEntriesMax) : [];
       const entries = fillLine(authors.map((author) => this.facts.known.get(author)?.report));
       taken += entries.length;
@@ -477,7 +482,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     this.#change(linkId, { isSilent: false });
     const ofLink = this.#handedOver(linkId);
     if (!ofLink.some(({ batch }) => batch <= confirms)) return;
-    // The link works, so its later batches are on their way, and their time-outs start again.
+    // The confirmation shows that the link works, so restart the time-outs of the batches that are still in
+    // transit.
     const underWay = ofLink.filter(({ batch }) => batch > confirms);
     this.state.handed = [
       ...this.state.handed.filter((handed) => handed.linkId !== linkId),
@@ -499,9 +505,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   }
 
   /**
-   * When reports that this node has forwarded come back to it, removes them from its unconfirmed batches. The
-   * neighbour may confirm those batches only because it has returned the reports, so its confirmation must
-   * not count as their delivery.
+   * A neighbour that has lost its route may send back reports that this node forwarded to it. This removes
+   * such reports from the unconfirmed batches. The neighbour may still confirm those batches, and that must
+   * not count as delivery of the returned reports.
    */
   #takeBack(authors: readonly string[]): void {
     const back = new Set(authors);
@@ -532,8 +538,8 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     const isOverdue = ({ age, periods, linkId }: HandedBatch) =>
       age === 'due' && periods > Math.floor(bytesOf(this.#handedOver(linkId)) / bytesPerPeriod);
     const silent = new Set(handed.filter(isOverdue).map(({ linkId }) => linkId));
-    // When one batch of a link times out, requeue the link's later batches too, because they may hold newer
-    // reports that have replaced those of the overdue batch.
+    // When one batch of a link times out, requeue the link's later batches too. They may contain newer
+    // reports from the same authors, and only an author's newest report is ever sent again.
     const due = handed.filter(({ linkId, age }) => silent.has(linkId) && age !== 'late');
     const nextAge = ({ age, linkId }: HandedBatch) =>
       age !== 'late' && !silent.has(linkId) ? 'due' : 'late';
@@ -556,13 +562,14 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.step-back]
   /**
-   * Raises this node's rank when no neighbour is nearer to the leader. The new rank is one above that of the
-   * nearest neighbour which has the leader's newest report. The new rank is sent to all neighbours at once,
-   * so that they know it before this node returns any of their reports.
+   * Finds a detour when no working neighbour is nearer to the leader than this node. Among the neighbours
+   * that have the leader's newest report, it picks the one with the lowest rank (hop count), and sets this
+   * node's rank one higher. All neighbours are told the new rank at once, before this node sends any of their
+   * reports back to them.
    *
-   * A node does this only once for each report of the leader. While the leader is off, the neighbours raise
-   * their ranks too, and each further raise would send all waiting reports back and forth again. A node that
-   * loses a second route asks the leader for a new report instead.
+   * A node does this only once for each report from the leader. While the leader is off, the neighbours raise
+   * their ranks too, and each further raise would send all waiting reports back and forth again. If the
+   * detour fails as well, the node asks the leader to flood a new report instead.
    */
   #stepBack(): RelayLink | undefined {
     if (this.facts.rank === null || isLeading(this.facts) || this.state.hasSteppedBack) return undefined;
@@ -586,8 +593,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 }
 
 /**
- * Whether the leader's report must be flooded immediately. That is so when the recovery key has moved, or
- * when an operator has dismissed a member's data loss, because the next leader must know both.
+ * Whether the leader must flood its new report immediately. It must if the recovery key has moved, or if an
+ * operator has dismissed a member's data loss. If the leader then fails, its successor needs to know both
+ * facts.
  */
 function isUrgent(report: Report, earlier: Report): boolean {
   const keyPlaceOf = (one: Report) => JSON.stringify(detailsOf(one).recoveryKey);
@@ -601,7 +609,7 @@ function bytesOf(batches: readonly HandedBatch[]): number {
   return batches.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-/** Returns as many of the reports as fit in one line. The first one always fits. */
+/** Returns as many of the reports as fit in one message. The first one always fits. */
 function fillLine(reports: readonly (Report | undefined)[]): readonly Report[] {
   const entries: Report[] = [];
   const chunks = new Set<string>();

@@ -1,7 +1,8 @@
 /**
- * The parts of a report that are only shown to people: facts about the machine, and the files that were
- * repaired after an edit by hand. Both are encoded as short arrays, because members are on metered lines. The
- * leader's own report has neither, because it is sent over every link every few minutes.
+ * The parts of a report that are only shown to people: facts about the machine, and the files that Grove
+ * restored after somebody had edited them by hand. Both are encoded as short arrays, because some members pay
+ * for their traffic by the byte. The leader leaves both out of its own report, which is sent over every link
+ * every few minutes.
  */
 import { isCount } from '../encoding/strict-json.ts';
 import { isName } from '../payload/names.ts';
@@ -26,7 +27,10 @@ export interface SomeFiles {
   readonly count: number;
 }
 
-/** The newest repair of an app. `atMs` is by the wall clock of its machine. */
+/**
+ * The last time that Grove restored an app's files after an edit by hand. `atMs` is by the member's wall
+ * clock.
+ */
 export interface Repair extends SomeFiles {
   readonly app: string;
   readonly atMs: number;
@@ -41,7 +45,10 @@ export interface SiteFacts {
 const repairShownMs = 7 * 24 * 60 * 60_000;
 const mebibyte = 1_048_576;
 const textCharactersMax = 64;
-/** The uptime is limited so that the dates computed from it have a year of four digits. */
+/**
+ * A reader ignores the facts about a machine that claims a longer uptime. The limit ensures that a date
+ * computed from the uptime has a four-digit year.
+ */
 const uptimeSecondsMax = 2 ** 30;
 
 export function withFile(files: SomeFiles | undefined, path: string): SomeFiles {

@@ -18,8 +18,8 @@ export interface StatusLine {
   readonly app: string;
   readonly text: string;
   /**
-   * When the line was last printed, by its machine's wall clock. Absent while passing checks keep the line
-   * current.
+   * When a health check last printed the line, by the member's wall clock. Absent while the app is healthy,
+   * because the line is then up to date.
    */
   readonly printedMs?: number;
 }
@@ -27,14 +27,15 @@ export interface StatusLine {
 const prefix = 'status: ';
 const statusCharactersMax = 120;
 /**
- * The most bytes of status lines that still fit in an attachment once they are sealed and encoded in base64.
+ * The limit for all status lines of a member together. After encryption and base64 encoding, this many bytes
+ * still fit in one attachment.
  */
 const linesBytesMax = 11_900;
 
 // g[impl report.status]
 /**
- * Finds the last line that begins with `status: `, and returns the rest of it. The text is not shortened yet,
- * so that secrets can still be found in it.
+ * Finds the last line that begins with `status: `, and returns the rest of that line. The text is not
+ * shortened here, so that the caller can still find and hide the secrets in it.
  */
 export function statusIn(output: string): string | undefined {
   const rest = output
@@ -46,14 +47,17 @@ export function statusIn(output: string): string | undefined {
 
 /**
  * Shortens a status line to the form in which it is sent and shown. The caller must hide secrets first,
- * because the cut may split one.
+ * because a secret that was cut in two would no longer be recognised.
  */
 export function statusText(text: string): string {
   const shown = printable(text.trim().replaceAll('\t', ' '), statusCharactersMax);
   return [...shown].length > statusCharactersMax ? printable(shown, statusCharactersMax - 1) : shown;
 }
 
-/** Encrypts as many of the lines as fit for the leader. Returns null if the leader's key is unusable. */
+/**
+ * Encrypts the status lines for the leader, and drops those that do not fit in an attachment. Returns null if
+ * the leader's key is unusable.
+ */
 export function sealStatus(
   lines: readonly StatusLine[],
   author: string,

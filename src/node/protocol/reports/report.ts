@@ -1,8 +1,8 @@
 /**
  * The report that each member sends about itself: its version, the state of its apps, its problems, and the
  * members to which it has lost its links. The author signs the report, so any member may forward it. Every
- * member can read it, so it holds codes, numbers and the names that `report-details.ts` describes, but no
- * values or addresses.
+ * member can also read it, so it never contains a param's value. `report-details.ts` describes its optional
+ * fields.
  */
 
 import { isPublicKey } from '../crypto/keys.ts';
@@ -30,7 +30,8 @@ export function signReport(
   const { seq, hash, lost, problems } = facts;
   const { failing, followed, waiting } = facts.apps;
   const { groveId: grove_id, at, count } = about;
-  // The fields stand in canonical order, which is quicker to sign and to verify.
+  // The fields are written in canonical (alphabetical) order, because such an object is quicker to sign and
+  // to verify.
   const apps = { failing, followed, waiting };
   const required = { apps, at, count, grove_id, hash, key: signer.publicKey, lost, problems, seq };
   const said = details === undefined ? required : withDetails(required, details);
@@ -40,7 +41,7 @@ export function signReport(
 
 const signatureBytes = ',"signature":""'.length + 128;
 
-/** Adds as many details as fit the report, and keeps the canonical order. */
+/** Adds as many optional fields as fit into the report, and keeps all fields in canonical order. */
 function withDetails<Required extends object>(required: Required, details: OwnDetails): Required {
   const room = reportBytesMax - signatureBytes - utf8Length(JSON.stringify(required));
   const added = detailFields(details, room);
@@ -48,14 +49,19 @@ function withDetails<Required extends object>(required: Required, details: OwnDe
   return withChunks(Object.fromEntries(fields) as Required, chunksOf(added));
 }
 
-/** The signed bytes: the canonical form of all parsed fields except the signature. */
+/**
+ * Returns the bytes that the signature covers: the canonical JSON of all fields except the signature itself.
+ */
 export function reportSignedBytes(report: Report): Uint8Array {
   const { signature: _signature, ...said } = report;
   return signedBytes(signatureDomains.report, canonicalBytes(said as unknown as Json));
 }
 
 // g[impl report.form]
-/** Reads a report; null when its form is wrong. The signature is not verified here. */
+/**
+ * Checks the required fields and the size of a received report, and returns null if it is malformed. The
+ * signature is not verified here.
+ */
 export function readReport(value: Json): Report | null {
   if (!isObject(value)) return null;
   const { grove_id, key, seq, hash, at, count, lost, apps, problems, signature } = value;
@@ -65,8 +71,8 @@ export function readReport(value: Json): Report | null {
   if (!isListOf(lost, reportLostMax, isLostMember) || !isListOf(problems, reportProblemsMax, isCode))
     return null;
   if (!isObject(apps) || ![apps.followed, apps.waiting, apps.failing].every(isCount)) return null;
-  // The report is measured as plain JSON, which is as long as the canonical form because only the order of
-  // the fields differs.
+  // The size limit applies to the canonical JSON. Plain JSON has the same length, because it differs only in
+  // the order of the fields.
   const report = value as unknown as Report;
   return utf8Length(reportText(report)) <= reportBytesMax ? report : null;
 }

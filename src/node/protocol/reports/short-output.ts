@@ -1,20 +1,26 @@
 /**
- * Shortens what a program has printed, and keeps its error.
+ * Shortens what a program has printed, without losing the error message.
  *
- * The end of an output is seldom the error: Node, Ruby, PHP and Java print the stack after it, and systemd
- * starts a dying service again and again. So this file picks the most useful lines, and keeps them in their
- * order. Its patterns only decide which lines are preferred, so an output that matches no pattern is simply
- * cut to its last lines. The caller must hide secrets first, because a cut may split one.
+ * Keeping only the last lines would often miss the error. Node, Ruby, PHP and Java print a stack trace after
+ * it, and systemd logs each restart of a crashing service. So this file picks the most useful lines, and
+ * keeps them in their original order. The patterns below only decide which lines are preferred. An output
+ * that matches none of them is simply cut to its last lines.
+ *
+ * The caller must hide secrets first, because a secret that was cut in two would no longer be recognised.
  */
 import { utf8Bytes } from '../encoding/bytes.ts';
 
-/** The patterns see only this many characters of a line, which limits their work. */
+/**
+ * Only this many characters of each line are matched against the patterns, so that a huge line cannot make
+ * the matching slow.
+ */
 const judgedCharactersMax = 500;
 /** A line is not cut to fewer bytes than this, because a shorter piece says nothing. */
 const pieceBytesMin = 40;
 
 /**
- * Matches the prefix that the journal writes before each line, and the one that Ruby writes before an error.
+ * Matches the prefix that systemd's journal writes before each line, and the one that Ruby writes before an
+ * error.
  */
 const lead = /^(\w{3} [ \d]\d \d\d:\d\d:\d\d \S+ \S+:( |$))?(\S+:\d+:in [`'][^']*': )?/;
 const colours = /\p{Cc}\[[\d;]*m/gu;
@@ -22,8 +28,8 @@ const pythonFrame = /^\s+File ".*", line \d+/;
 /** Matches the line of a Go stack frame that names the file. The line before it names the function. */
 const goFrame = /^\s*\S+\.(go|s):\d+( \+0x\w+.*)?$/;
 /**
- * Matches the mark that replaces the middle of a very long output. The lines beside it are cut, and may hold
- * pieces of a secret.
+ * Matches the marker that replaces the middle of a very long output. The lines before and after the marker
+ * were cut off, and so may contain pieces of a secret.
  */
 const gap = /^\[… \d+ bytes left out …\]$/;
 const noise = [
@@ -39,8 +45,8 @@ const noise = [
   /^\S+\.service: (Scheduled|Failed with|Consumed|Deactivated|Start request|.*status=1\/FAILURE)/,
 ];
 /**
- * The patterns that show an error, from the surest to the least sure: an exception, a label such as `error:`,
- * and a word of failure.
+ * The patterns that recognise an error message, with the most reliable first: an exception, a label such as
+ * `error:`, and a word such as "failed" or "denied".
  */
 const errorSigns = [
   /(Error|Exception)( \[\w+\])?(: |\)$)|Exception$|^(Caused by: )?(\w+(\.|::))+[A-Z]\w+: |^Exception in thread|^panic: |panic(ked at| serving) |\(\w+(::\w+)+\)$/,
@@ -52,7 +58,7 @@ interface Line {
   readonly text: string;
   /** The line without the prefix that `lead` matches. */
   readonly message: string;
-  /** The index of the first of `errorSigns` that the line matches, or -1. */
+  /** The index of the first pattern in `errorSigns` that matches the line, or -1 if none does. */
   readonly sign: number;
   /** Whether the line is part of a stack trace, or is repeated later. */
   readonly isNoise: boolean;
@@ -71,7 +77,10 @@ export function shortOutput(output: string, bytesMax: number): string {
     : endOf(output, bytesMax);
 }
 
-/** Shortens an output for a message. If it does not fit, it loses all stack frames and repeated lines. */
+/**
+ * Shortens a program's output for an error message. If the output is too long, all stack frames and repeated
+ * lines are dropped.
+ */
 export function errorExcerpt(output: string, bytesMax: number, linesMax = bytesMax): string {
   if (utf8Bytes(output).length <= bytesMax && output.split('\n').length <= linesMax) return output;
   const lines = linesOf(output).map((line) => ({ ...line, text: line.message }));
@@ -80,8 +89,8 @@ export function errorExcerpt(output: string, bytesMax: number, linesMax = bytesM
 }
 
 /**
- * Drops repeated lines, and those that `shown` already has. A service that systemd restarts logs the same
- * error each time.
+ * Drops repeated lines, and lines that are already in the text `shown`. Repeats are common, because a service
+ * that systemd keeps restarting logs the same error each time.
  */
 export function withoutRepeats(output: string, shown: string): string {
   const seen = new Set(linesOf(shown).map(({ message }) => message));
@@ -110,10 +119,10 @@ function linesOf(output: string): readonly Line[] {
 
 /**
  * Chooses the lines that fit, in this order of priority:
- * - the line that is most certainly an error, or the last such line if there are several
+ * - the line that looks most like an error message (the last one, if several are equally likely)
  * - the last line of the output
- * - the line after that error, which may continue it
- * - the other errors
+ * - the line after the error message, which may continue it
+ * - the other error messages
  * - the remaining lines, from the end backwards
  */
 function choose(lines: readonly Line[], bytesMax: number, linesMax: number): string {

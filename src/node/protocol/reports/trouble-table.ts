@@ -1,13 +1,14 @@
 /**
- * What each trouble of an app means for the commands that wait, for a trial, and for the leader's advice.
+ * A trouble is the reason why an app does not run with the grove's values. This table says what each trouble
+ * code means: for commands with `--wait`, for a trial, and for the advice that the leader gives.
  *
- * What must always hold: a rule about several codes is a column of this table, and never a list in another
- * file. A member can report only a code that has a row here.
+ * What must always hold: a rule that applies to several codes is a column of this table, and never a list of
+ * codes in another file. A member can report only a code that has a row here.
  */
 
 /**
- * The kind of command that waits with `--wait`. `change` is any command that changes values, and the others
- * are the commands of those names.
+ * The kinds of command that accept `--wait`. `change` stands for any command that changes values. `retry`,
+ * `restart` and `rollout` are the commands with those names.
  */
 type WaitKind = 'change' | 'retry' | 'restart' | 'rollout';
 
@@ -17,18 +18,22 @@ interface TroubleMeaning {
    * the report names, and a `stuck` one needs an operator.
    */
   readonly outcome: 'busy' | 'waiting' | 'stuck';
-  /** The app has failed, or has refused what it was given. Any other trouble only delays it. */
+  /**
+   * The app has failed, or has refused its values or its definition. A trouble without this flag only delays
+   * the app.
+   */
   readonly isFailure?: true;
   /**
    * The member has refused the app's definition. A command with `--wait` prints the refusal at once, so that
    * the operator can remove its cause.
    */
   readonly isRefusal?: true;
-  /** Every successful change passes through this state. */
+  /** This state is normal: every successful change passes through it. */
   readonly isRoutine?: true;
   /**
-   * The app has not begun the change yet, so a trial does not count this time, and counts no setbacks. If the
-   * app waits too long, the member reports a different code.
+   * The app has not begun to apply the change yet. A trial does not count this wait towards its time limit,
+   * and counts no setbacks (minor failures) during it. If the app waits too long, the member reports a
+   * different code.
    */
   readonly isBeforeChange?: true;
   /**
@@ -36,7 +41,7 @@ interface TroubleMeaning {
    * succeeded, unless another trouble of the app says otherwise.
    */
   readonly isAfterChange?: true;
-  /** The app runs nothing yet, so a trial learns nothing from it. */
+  /** The app is not running at all yet, so it cannot show whether a trial's values work. */
   readonly isIdle?: true;
   /**
    * The kinds of command that stop waiting for the member as soon as it reports this trouble. They stop even
@@ -44,13 +49,14 @@ interface TroubleMeaning {
    */
   readonly ends?: readonly WaitKind[];
   /**
-   * What the trouble does to a requested restart. `skipped` means that the member does not restart the app.
-   * `unaffected` means that the trouble holds back only the grove's changes.
+   * How the trouble affects a restart that the leader requests. `skipped` means that the member does not
+   * restart the app. `unaffected` means that the restart goes ahead, because the trouble delays only changes
+   * from the grove.
    */
   readonly restart?: 'skipped' | 'unaffected';
   /**
-   * The least disruptive command that an operator can run on the leader to end the trouble, once its cause is
-   * gone.
+   * The command that an operator should run on the leader after fixing the cause, to make the app work again.
+   * If several commands would do, this is the least disruptive one.
    */
   readonly remedy?: 'retry' | 'restart';
 }
@@ -58,7 +64,7 @@ interface TroubleMeaning {
 // g[impl report.troubles]
 // biome-ignore format: a table, with one code a line
 const troubleTable = {
-  // A report lists the reasons why its apps wait in the order of these rows.
+  // When apps wait for different reasons, a report lists those reasons in the order of these rows.
   'on-probation':         { outcome: 'busy',  isRoutine: true },
   'awaits-app':           { outcome: 'busy',                   restart: 'unaffected', isBeforeChange: true },
   'window-closed':        { outcome: 'waiting',                restart: 'unaffected', isBeforeChange: true },
@@ -72,8 +78,8 @@ const troubleTable = {
   'app-failing':          { outcome: 'busy',  isFailure: true, restart: 'skipped', remedy: 'retry', ends: ['restart'] },
   'install-failed':       { outcome: 'busy',  isFailure: true, restart: 'skipped', remedy: 'retry' },
   'definition-refused':   { outcome: 'busy',  isFailure: true, isRefusal: true,    remedy: 'retry' },
-  // These refusals need no `remedy`, because the member automatically offers a refused signed definition to
-  // its helper again.
+  // The following refusals need no `remedy`. The member retries by itself, by offering the refused signed
+  // definition to the helper program again.
   'app-refused':          { outcome: 'busy',  isFailure: true, isRefusal: true },
   'app-no-signers':       { outcome: 'busy',  isFailure: true, isRefusal: true },
   'app-untrusted-key':    { outcome: 'busy',  isFailure: true, isRefusal: true },
@@ -95,7 +101,9 @@ const troubleTable = {
 export const troubleCodes: readonly string[] = Object.keys(troubleTable);
 
 export type TroubleCode = keyof typeof troubleTable;
-/** A code as it was read from a report, which a newer program may have written. */
+/**
+ * A trouble code from a received report. It may be unknown here, because a newer release may have written it.
+ */
 export type ReportedCode = string & { readonly isReported: true };
 
 /** Looks up what a trouble means. An unknown code counts as busy. */
@@ -107,7 +115,7 @@ export function isBeforeChange(trouble: { readonly code: string } | undefined): 
   return trouble !== undefined && meaningOf(trouble).isBeforeChange === true;
 }
 
-/** Whether the trouble is no failure, but still keeps the app from taking changes until an operator acts. */
+/** Whether the app cannot take changes until an operator acts, although it has not failed. */
 export function awaitsOperator(trouble: { readonly code: string }): boolean {
   const { outcome, isFailure } = meaningOf(trouble);
   return outcome === 'stuck' && !isFailure;
