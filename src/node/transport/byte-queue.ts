@@ -1,7 +1,7 @@
 /**
- * Received bytes that wait for their reader, in one buffer. With a list of pieces, a peer could waste our
- * memory by sending tiny pieces: each piece is an object, and keeps alive the whole packet that it was cut
- * from.
+ * A queue of received bytes that have not been read yet. The bytes are kept in a single buffer, because with
+ * a list of pieces a peer could waste our memory by sending tiny ones. Each piece would be an object, and
+ * would keep alive the whole packet that it was cut from.
  */
 
 const nothing: Uint8Array = new Uint8Array(0);
@@ -16,8 +16,8 @@ export class ByteQueue {
   }
 
   /**
-   * Appends bytes. The queue has no limit of its own, so the caller must bound its `length`. A piece that
-   * arrives in an empty queue is kept without a copy, and is never written to.
+   * Appends bytes. The queue has no limit of its own, so the caller must bound its `length`. If the queue is
+   * empty, it keeps the caller's array instead of copying it, and never modifies that array.
    */
   push(bytes: Uint8Array): void {
     if (this.length === 0) {

@@ -10,18 +10,18 @@ import type { Wire } from './wire.ts';
 export interface WireTarget {
   readonly alpn: string;
   readonly address: Address;
-  /** The listen address the dial leaves from. */
+  /** The local listening address that the dial uses as its source. */
   readonly source: ListenAddress;
   /**
    * True when the dial expects no particular fingerprint. The peer may then be a stranger, so this node does
    * not reveal its listening port.
    */
   readonly isUnpinned?: boolean;
-  /** True if the path to the address may drop long packets. */
+  /** True if the network path to the address is suspected of dropping long packets. */
   readonly isNarrow?: boolean;
   /**
-   * Reports that the system cannot reach the address, with the system's error code. `detail` explains the
-   * failure where the code says too little. Never called synchronously.
+   * The carrier calls this with the system's error code when it cannot reach the address. `detail` explains
+   * the failure if the code says too little. It is never called synchronously.
    */
   unreachable(code: string, detail?: string): void;
 }
@@ -31,8 +31,8 @@ export interface Carrier {
   /** Starts to accept connections at the address. Port 0 means any free port. Throws `ListenError`. */
   listen(wanted: ListenAddress): Promise<ListenAddress>;
   /**
-   * Stops listening at an address. The connections at that address survive if the carrier listens on the same
-   * port again.
+   * Stops listening at an address. Connections that use the address survive if the carrier then listens on
+   * the same port again.
    */
   release(listening: ListenAddress): Promise<void>;
   /**
@@ -44,6 +44,6 @@ export interface Carrier {
   connect(target: WireTarget): Wire;
   /** Resolves when the close messages of all closed connections have been sent, or after a second. */
   flushed(): Promise<void>;
-  /** Frees every address. Called when no connection is left. */
+  /** Stops listening at all addresses. Called when no connection is left. */
   close(): Promise<void>;
 }

@@ -1,7 +1,7 @@
 /**
- * Wraps a node's key in an X.509 certificate. The TLS library of quiche does not support raw public keys, so
- * each side presents a self-signed certificate. Only its Ed25519 key matters: chain, names and dates are
- * never checked. The certificate is built from one fixed template, so no certificate library is needed.
+ * Wraps a node's key in an X.509 certificate. The QUIC library (quiche) cannot use raw public keys in TLS, so
+ * each side presents a self-signed certificate. Only the Ed25519 key in it matters: chain, names and dates
+ * are never checked. The certificate is built from one fixed template, so no certificate library is needed.
  */
 
 import { createPublicKey, type KeyObject, sign, X509Certificate } from 'node:crypto';
@@ -23,7 +23,10 @@ const explicitVersion = 0xa0;
 const ed25519Identifier = Uint8Array.of(0x2b, 0x65, 0x70);
 const commonNameIdentifier = Uint8Array.of(0x55, 0x04, 0x03);
 
-/** The certificate of an Ed25519 key as PEM. The name only helps whoever looks at a packet capture. */
+/**
+ * Builds a self-signed certificate for an Ed25519 key, as PEM. `name` is never checked, and only helps a
+ * person who reads a packet capture.
+ */
 export function selfSignedCertificate(privateKey: KeyObject, name: string): string {
   const algorithm = element(sequence, element(objectIdentifier, ed25519Identifier));
   const commonName = element(
@@ -61,7 +64,7 @@ export function keyOfHandshake(isResumed: boolean, certificate?: Uint8Array): Re
 }
 
 // t[impl identity.certificate-key]
-/** The key a peer's certificate carries, or why that key is refused. */
+/** Returns the public key in a peer's certificate, or the reason why that key is refused. */
 export function keyOfCertificate(certificate: Uint8Array): Result<ProvenKey, string> {
   const readKey = () => new X509Certificate(certificate).publicKey.export({ format: 'der', type: 'spki' });
   const spki = orElse(readKey, null);

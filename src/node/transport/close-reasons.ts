@@ -15,8 +15,8 @@ const connectionRefused = 0x2;
 const protocolNotOffered = 'the peer does not offer this protocol';
 
 /**
- * When a QUIC connection loses its long packets, it is closed with the code `ok` and this reason. The dialler
- * looks for this exact text, and then prefers TCP for that address.
+ * We close a QUIC connection with the code `ok` and this reason when its network path drops long packets. The
+ * dialler recognises this exact text, and prefers TCP for later dials to the same address.
  */
 export const longPacketsReason = 'long-packets-dropped';
 
@@ -48,7 +48,7 @@ export function printableReason(reason: Uint8Array): string {
 }
 
 // t[impl close.reason-text]
-/** Encodes a close reason for a packet. A reason that is too long is cut between two characters. */
+/** Encodes a close reason for a packet. A reason that is too long is cut at a character boundary. */
 export function encodeReason(reason: string): Uint8Array {
   const bytes = Buffer.from(printable(reason, reasonCharactersMax));
   if (bytes.length <= reasonBytesMax) return bytes;
@@ -69,7 +69,7 @@ export function describeTransportError(code: number): string {
   return `QUIC error ${code}: ${transportErrors[code] ?? 'see RFC 9000, section 20.1'}`;
 }
 
-/** Turns the way in which a connection closed during its handshake into the failure of the dial. */
+/** Converts the close of a connection that was still in its handshake into a `DialFailure`. */
 export function dialFailureOf(end: LinkClosed): DialFailure {
   if (end.by === 'peer') {
     const name = closeCodeName(end.code ?? closeCodes.ok);
@@ -88,8 +88,8 @@ export function dialFailureOf(end: LinkClosed): DialFailure {
 }
 
 /**
- * Combines `isNotOffered` of several failed attempts: it is set if any of them found that the peer does not
- * offer the protocol.
+ * Returns `{ isNotOffered: true }` if any of these failed attempts found that the peer does not offer the
+ * protocol, and an empty object otherwise.
  */
 export function notOfferedIn(failures: readonly DialFailure[]): Pick<DialFailure, 'isNotOffered'> {
   return failures.some(({ isNotOffered }) => isNotOffered) ? { isNotOffered: true } : {};

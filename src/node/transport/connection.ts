@@ -1,11 +1,11 @@
 /**
- * One connection on either carrier: its handshake, streams, keep-alives and close. The callback `established`
- * decides about trust, before any stream is used.
+ * One connection over QUIC or TCP: its handshake, streams, keep-alives and close. Before any stream is used,
+ * the callback `established` decides whether the peer is trusted.
  *
  * States: handshaking → open → flushing → closing → lingering → gone. A lingering connection has reported its
  * close to the program, and only repeats the close message for a peer that missed it.
  *
- * A connection does its work in rounds. A round is one call of `attend`, which delivers received data and
+ * Events mostly just schedule a call of `attend`. That method does the work: it delivers received data and
  * sends waiting packets.
  */
 import type { LinkClosed } from '../ports/transport.ts';
@@ -26,7 +26,10 @@ export interface ConnectionOptions {
   readonly limits: TransportLimits;
   readonly timers: TransportTimers;
   readonly queue: TurnQueue<CarriedConnection>;
-  /** A shared timer that fires before any sent packet can be due for retransmission. */
+  /**
+   * A short timer that all connections share. It fires before any sent packet can be due for retransmission,
+   * so a connection can put off setting its own retransmission timer until then.
+   */
   readonly unacknowledged: SharedTimer;
   readonly handshakeTimeoutMs: number;
   /**
@@ -34,7 +37,7 @@ export interface ConnectionOptions {
    * `admit` or `closeNow` on the connection.
    */
   established(connection: CarriedConnection): void;
-  /** Called when the connection fails before the trust gate has admitted it. */
+  /** Called when the connection fails before its peer has been accepted as trusted. */
   failed(end: LinkClosed): void;
   streamRefused(): void;
   /** Called when an admitted connection has ended, just before the program learns of the end. */
@@ -52,14 +55,15 @@ type Phase = 'handshaking' | 'open' | 'flushing' | 'closing' | 'lingering' | 'go
 
 const noAnswer = 'no packet came back: the node is off, or behind NAT or a firewall';
 /**
- * The keep-alive interval is divided into this many slots, and the time of each keep-alive is rounded down to
- * the start of a slot. The slots are short enough that the accepting side's keep-alive is still due well
- * after the dialler's.
+ * The keep-alive interval is divided into this many slots. The time of each keep-alive is rounded down to the
+ * start of a slot, so that many connections share one wake-up. The slots are short enough that, after
+ * rounding, the dialling side's keep-alive still comes well before the accepting side's.
  */
 const keepAliveMomentsPerInterval = 15;
 /**
- * When a deadline is postponed by less than this, its running timer is left alone and fires early. Beyond
- * that the timer is restarted, because that costs less than waking an idle node for nothing.
+ * A connection's timer may fire this much too early. If a deadline is postponed by less, the running timer is
+ * left alone. If it is postponed by more, the timer is restarted, because that costs less than waking an idle
+ * node for nothing.
  */
 const earlyMsMax = 1_000;
 
@@ -70,8 +74,8 @@ export class CarriedConnection implements Connection {
   fingerprint = '';
   publicKey = '';
   /**
-   * Which side closed the connection, and why. It is set when we begin to close, or else when the close is
-   * reported to the program. Null until then.
+   * Which side closed the connection, and why, or null while it is open. If we close it, this is set as soon
+   * as we begin to. Otherwise it is set when the close is reported to the program.
    */
   end: LinkClosed | null = null;
   /** When the peer was last heard, in monotonic milliseconds. */
@@ -93,8 +97,8 @@ export class CarriedConnection implements Connection {
   #attending = false;
   #givenUp: LinkClosed | null = null;
   /**
-   * The work that the next call of `attend` has to do. `sending` means that the call was queued only to send
-   * packets, so it does nothing if they have been sent in the meantime.
+   * The work that is waiting for the next call of `attend`. `sending` means that there are only packets to
+   * send. If they are sent before that call, the value goes back to `nothing`, and the call returns at once.
    */
   #due: 'nothing' | 'sending' | 'everything' = 'nothing';
   #timer: unknown = null;
@@ -172,13 +176,19 @@ export class CarriedConnection implements Connection {
     this.#wake();
   }
 
-  /** Closes the connection to a refused peer: its data is ignored, and our queued data is still sent. */
+  /**
+   * Closes the connection to a peer that is no longer trusted. Further data from the peer is ignored, but the
+   * data that we have queued is still sent.
+   */
   closeUnheard(code: number, reason: string): void {
     this.#streams?.stopReading();
     this.close(code, reason);
   }
 
-  /** Opens the connection for the peer's streams. Called from the callback `established`. */
+  /**
+   * Accepts the peer as trusted, and lets it open up to `streamsMax` bidirectional streams. Called from the
+   * callback `established`.
+   */
   admit(streamsMax: number): void {
     const { limits, direction } = this.#options;
     this.#phase = 'open';
@@ -194,12 +204,12 @@ export class CarriedConnection implements Connection {
     });
   }
 
-  /** Closes without waiting for what is queued. */
+  /** Closes the connection without waiting for queued data to reach the peer. */
   closeNow(code: number, reason: string): void {
     const wire = this.#wire;
     if (wire === null || this.#phase === 'closing' || this.#phase === 'lingering') return;
-    // Send the waiting packets first, because a close drops them. A server also cannot read our close message
-    // before it has received the end of our handshake.
+    // Send the waiting packets first, because closing would drop them. If we are the client, they may contain
+    // the end of our handshake. The server needs that before it can read our close message.
     if (this.#phase !== 'handshaking' || this.direction === 'outbound') this.#pump(wire);
     this.end ??= endByUs(code, reason);
     this.#phase = 'closing';
@@ -222,8 +232,8 @@ export class CarriedConnection implements Connection {
   }
 
   /**
-   * Schedules `discard` for the next call of `attend`. Use this where the connection's handlers must not be
-   * called synchronously.
+   * Drops the connection without a close message, like `discard`, but only in the next call of `attend`. Use
+   * this where the connection's handlers must not be called synchronously.
    */
   giveUp(end: LinkClosed): void {
     this.#givenUp ??= end;
@@ -231,7 +241,9 @@ export class CarriedConnection implements Connection {
   }
 
   // t[impl robust.handler-failure]
-  /** A handler threw an error. Closes the connection, or continues a close that has begun. */
+  /**
+   * Called when a handler has thrown an error. Closes the connection, or continues a close that has begun.
+   */
   fail(): void {
     this.closeNow(closeCodes.aborted, 'internal mistake');
     this.#wake();
@@ -243,8 +255,8 @@ export class CarriedConnection implements Connection {
     if (this.#attending) return;
     if (when === 'now' && this.#wire !== null && this.#phase === 'open') {
       this.#pump(this.#wire);
-      // Setting a timer takes time, during which other links may be waiting to send the same payload. So over
-      // QUIC, put off setting the retransmission timer.
+      // Over QUIC, set the retransmission timer later. Setting it now would take time, while other links may
+      // be waiting to send the same payload.
       if (this.#wire.carrier === 'quic') this.#options.unacknowledged.add(this.#setTimerLater);
       else this.#setTimer();
       return;
@@ -255,7 +267,7 @@ export class CarriedConnection implements Connection {
 
   /**
    * Does all the pending work of the connection: checks what has changed, delivers received data, sends
-   * packets, and sets the timer. One such call is a "round".
+   * packets, and sets the timer.
    */
   attend(): void {
     if (this.#due === 'nothing') return;

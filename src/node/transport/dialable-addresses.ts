@@ -8,12 +8,12 @@ import {
   parseNamedAddress,
 } from '../protocol/index.ts';
 
-/** The largest number of its own addresses that a node lists. More would not help a peer. */
+/** A node lists at most this many of its own addresses. More would not help a peer. */
 const dialableAddressesMax = 16;
 
 /**
- * How much of a routing table is read: enough for some 400 routes. A router may have a million routes, and
- * then needs `--advertise`.
+ * Only this many bytes of a routing table are read, which is enough for about 400 routes. A router may have a
+ * million routes. On such a machine, the operator has to give the address with `--advertise`.
  */
 const routeTableBytesMax = 65_536;
 /** Linux's flag `IFA_F_TEMPORARY`, which marks an IPv6 privacy address. */
@@ -23,8 +23,9 @@ const guestInterface = /^(?:docker|br-[0-9a-f]{12}|podman|virbr|lx[cd]br|incusbr
 
 // t[impl listen.dialable]
 /**
- * Lists this node's addresses without duplicates: advertised names first, then advertised addresses, then the
- * bound ones. A bound wildcard is replaced by the machine's own addresses.
+ * Lists this node's addresses without duplicates. The host names in `advertised` come first, then its IP
+ * addresses, and then the addresses in `listening`. A wildcard such as `0.0.0.0` is replaced by the machine's
+ * own addresses.
  */
 export function dialableAddresses(
   listening: readonly string[],
@@ -45,7 +46,10 @@ export function dialableAddresses(
   return [...addresses].slice(0, dialableAddressesMax);
 }
 
-/** The machine's addresses that a wildcard socket of this family serves; `::` serves IPv4 as well. */
+/**
+ * Lists the machine's addresses at which a wildcard socket of this IP family can be reached. A socket on `::`
+ * can be reached at the IPv4 addresses too.
+ */
 function ownAddresses(family: 4 | 6, port: number): readonly string[] {
   const found: string[] = [];
   const hidden = temporaryAddresses();
@@ -59,10 +63,12 @@ function ownAddresses(family: 4 | 6, port: number): readonly string[] {
 }
 
 /**
- * Lists the IPv6 privacy addresses, so that they can be hidden from peers. They expire within days, and the
- * system lists them first, so a member that was off for a while would know only expired addresses of this
- * node. If the machine has no permanent IPv6 address, the list is empty, because the privacy addresses are
- * then the best that it can offer.
+ * Lists the machine's temporary IPv6 addresses (privacy addresses), so that they can be hidden from peers.
+ * They expire within days, and the system lists them first. If we sent them, a member that was off for a
+ * while would know only expired addresses of this node.
+ *
+ * Returns an empty list if the machine has no permanent IPv6 address, because the temporary ones are then the
+ * best that it has.
  */
 function temporaryAddresses(): readonly string[] {
   // The columns are the address, the interface, the prefix length, the scope (00 is global) and the flags.
@@ -76,8 +82,8 @@ function temporaryAddresses(): readonly string[] {
 
 /**
  * Lists the machine's addresses, beginning with the interfaces that have a default route. The order matters
- * because peers get only the first few addresses, and the system lists interfaces simply in order of
- * creation.
+ * because peers get only the first few addresses. The system's own order is of no use, because it is just the
+ * order in which the interfaces were created.
  */
 function uplinksFirst() {
   const uplinks = defaultRouteInterfaces();
@@ -105,8 +111,8 @@ function defaultRouteInterfaces(): readonly string[] {
 }
 
 /**
- * Reads a table in `/proc/net`. The text is empty where the file is missing or unreadable: on other systems
- * than Linux, without IPv6, or in a sandbox.
+ * Reads a table in `/proc/net`. Returns an empty string if the file is missing or unreadable, as on systems
+ * other than Linux, without IPv6, or in a sandbox.
  */
 function routeTable(name: string): string {
   try {

@@ -1,8 +1,9 @@
 /**
- * Dials other nodes, each with one protocol and one expected fingerprint. A dial races QUIC against TCP, and
- * the first connection wins. Normally QUIC starts first, and TCP a moment later. If QUIC lost the last race
- * to that address, both start together. If the path has dropped long datagrams, TCP starts first, and QUIC
- * only after half of the dial's time-out.
+ * Dials other nodes. Each dial asks for one protocol, and expects one fingerprint.
+ *
+ * A dial races QUIC against TCP, and the first connection wins. Normally QUIC starts first, and TCP a moment
+ * later. If QUIC lost the last race to the same address, both start together. If the path to the address has
+ * dropped long datagrams, TCP starts first, and QUIC only after half of the dial's time-out.
  */
 import type { DialFailure, LinkClosed } from '../ports/transport.ts';
 import { closeCodes, parseAddress, printable } from '../protocol/index.ts';
@@ -21,18 +22,18 @@ type Handshake = Pick<WireTarget, 'alpn' | 'isUnpinned' | 'unreachable'>;
 /** Begins a handshake over TCP through the proxy. */
 type ProxyDial = (to: HostPort, handshake: Handshake) => Wire;
 
-/** How one carrier reaches the address of a dial. */
+/** One way to connect to the dialled address: over QUIC, or over TCP (directly or through the proxy). */
 interface Route {
   readonly name: CarrierName;
   connect(handshake: Handshake): Wire;
 }
 
-/** One dial over one carrier. */
+/** The part of a dial that uses one carrier, QUIC or TCP. */
 interface Attempt {
   readonly carrier: Route;
   /**
-   * Why the attempt failed, if the dialler knows more than the connection's close reason says. Otherwise
-   * null.
+   * Why the attempt failed, for example because the peer had the wrong fingerprint. If this is null, the
+   * failure is derived from the connection's close reason.
    */
   failure: DialFailure | null;
 }
@@ -43,7 +44,7 @@ export const shuttingDown: DialFailure = {
   detail: 'this node is stopping',
 };
 const cancelled: LinkClosed = { by: 'us', code: closeCodes.ok, reason: 'cancelled' };
-/** When a dial over TCP starts, compared with the one over QUIC. */
+/** Whether a dial tries TCP after QUIC, together with it, or before it. */
 type TcpStart = 'later' | 'together' | 'first';
 /**
  * The dialler remembers the addresses at which TCP should start before QUIC or together with it. Beyond this
@@ -76,7 +77,7 @@ export class Dialler {
     return this.#pending.size;
   }
 
-  /** Sends all later dials over TCP through the proxy. */
+  /** From now on, every dial over TCP goes through this proxy. */
   useProxy(proxied: ProxyDial): void {
     this.#proxied = proxied;
   }
@@ -173,7 +174,10 @@ interface DialEnd {
 }
 
 // t[impl dial.carriers]
-/** One dial over up to two carriers. Calls `connected` or `failed` once, unless it is cancelled first. */
+/**
+ * One dial, which tries QUIC, TCP or both. It calls either `connected` or `failed`, once, unless it is
+ * cancelled first.
+ */
 class Dial {
   readonly #core: EndpointCore;
   readonly #target: DialTarget;
@@ -260,7 +264,7 @@ class Dial {
     if (this.#attempts.size === 0) this.fail(this.#whyAllFailed());
   }
 
-  /** Combines the errors of both carriers. */
+  /** Combines the errors of the QUIC attempt and the TCP attempt into one failure. */
   #whyAllFailed(): DialFailure {
     const [first, second] = [...this.#failures].sort((one) => (one.carrier.name === 'quic' ? -1 : 1));
     if (first === undefined) return { kind: 'timeout', code: null, detail: 'nobody answered in time' };
@@ -304,9 +308,9 @@ class Dial {
 }
 
 /**
- * Whether a failed attempt was answered by a Grove node. Trying the other carrier is then pointless, because
- * it would reach the same node. A failed TLS handshake over TCP does not count, because many programs speak
- * TLS, and some networks intercept connections.
+ * Whether an attempt failed although a Grove node answered it. Trying the other carrier is then pointless,
+ * because that would reach the same node. A failed TLS handshake over TCP does not prove that a Grove node
+ * answered, because many programs speak TLS, and some networks intercept connections.
  */
 function isAnswer({ name }: Route, { kind }: DialFailure): boolean {
   return kind === 'wrong_fingerprint' || kind === 'refused' || (kind === 'tls' && name === 'quic');

@@ -1,5 +1,6 @@
 /**
- * The shared state of an endpoint's parts: its key, limits, protocols, and all connections of both carriers.
+ * The state that the parts of an endpoint share: the node's key, the limits, the registered protocols, and
+ * all connections over QUIC and TCP.
  */
 import { CarriedConnection, type ConnectionOptions } from './connection.ts';
 import { HandshakeLimits } from './handshake-limits.ts';
@@ -13,7 +14,8 @@ import type { CountedTimers } from './timers.ts';
 import { TurnQueue } from './turn-queue.ts';
 
 /**
- * QUIC's default `max_ack_delay`, which is part of every retransmission time-out (RFC 9002, section 6.2.1).
+ * QUIC's default `max_ack_delay`. Every retransmission time-out includes this delay (RFC 9002, section
+ * 6.2.1), so no packet is retransmitted sooner.
  */
 const acknowledgementDelayMsMax = 25;
 
@@ -64,7 +66,7 @@ export class EndpointCore {
     this.#queue = new TurnQueue((connection, error) => this.#attendFailed(connection, error));
   }
 
-  /** Counts of what was refused, by reason. */
+  /** How many connections and streams were refused, for each reason. */
   get refused(): { readonly [reason: string]: number } {
     return Object.fromEntries(this.#refused);
   }
@@ -126,7 +128,7 @@ export class EndpointCore {
       oldest?.discard({ by: 'us', code: null, reason: 'closed' });
   }
 
-  /** A handler threw an error. Only the handler's connection is closed. */
+  /** Called when a handler of a connection has thrown an error. Logs it, and closes only that connection. */
   #attendFailed(connection: CarriedConnection, error: unknown): void {
     this.log.error(
       { error, connection: connection.id, alpn: connection.alpn },

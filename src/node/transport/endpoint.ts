@@ -1,7 +1,7 @@
 /**
- * The node's only endpoint. It has the same addresses and ports on QUIC and on TCP, and every protocol and
- * every dial shares it. The carriers deliver inbound connections, `Gate` admits them, and `Dialler` makes the
- * outbound ones.
+ * The network endpoint of a node. There is only one, which all protocols and all dials share. It uses the
+ * same addresses and ports for both carriers, QUIC and TCP. The carriers deliver inbound connections, `Gate`
+ * admits them, and `Dialler` makes the outbound ones.
  */
 import { errorCode } from '../../support/files/index.ts';
 import type { DialFailure } from '../ports/transport.ts';
@@ -31,15 +31,17 @@ import type {
 export interface EndpointOptions {
   readonly identity: Identity;
   /**
-   * Listening addresses as `ip:port` or `[ip]:port`, from one to `listenMax`. Port 0 means any free port.
-   * `[::]` also accepts IPv4.
+   * The addresses to listen on, as `ip:port` or `[ip]:port`. There must be at least one, and at most
+   * `listenMax`. Port 0 means any free port. `[::]` also accepts IPv4.
    */
   readonly listen: readonly string[];
   /** When false, QUIC is used neither to listen nor to dial. */
   readonly quic?: boolean;
   /** When false, TCP is used neither to listen nor to dial. */
   readonly tcp?: boolean;
-  /** `http://HOST:PORT`: dials over TCP go through this HTTP proxy, which also looks up their names. */
+  /**
+   * An HTTP proxy, as `http://HOST:PORT`. All dials over TCP go through it, and it resolves their host names.
+   */
   readonly proxy?: string | undefined;
   /**
    * True for an endpoint that only dials and serves no protocol. It does not listen on TCP, because a TCP
@@ -57,8 +59,8 @@ export const listenMax = 16;
 const freePortTriesMax = 16;
 
 /**
- * Loads the carriers and binds the sockets. Throws `ListenError` when an address cannot be bound; none is
- * left bound then.
+ * Creates the endpoint: loads the code for QUIC and TCP, and binds the sockets. If an address cannot be
+ * bound, it closes all sockets again and throws `ListenError`.
  */
 export async function createEndpoint(options: EndpointOptions): Promise<Endpoint> {
   if (options.listen.length === 0 || options.listen.length > listenMax)
@@ -142,8 +144,8 @@ class SharedEndpoint implements Endpoint {
 
   // t[impl listen.tcp]
   /**
-   * Binds one address on every carrier, with the same port. If QUIC can bind it and TCP cannot, the endpoint
-   * goes on without TCP at that address.
+   * Binds one address for both QUIC and TCP, with the same port number. If QUIC can bind it and TCP cannot,
+   * the endpoint goes on without TCP at that address.
    */
   async #listen(wanted: ListenAddress): Promise<ListenAddress> {
     const [first, second] = this.#carriers;
@@ -188,8 +190,8 @@ class SharedEndpoint implements Endpoint {
 
   dial(target: DialTarget, handler: Parameters<Endpoint['dial']>[1]): () => void {
     const timeout = target.lookUpMs && { timeoutMs: target.lookUpMs };
-    // Leave the look-up of names to the proxy, because a machine behind one often cannot resolve outside
-    // names.
+    // If there is a proxy, let it resolve host names, because a machine behind a proxy often cannot resolve
+    // external names itself.
     if (this.proxy !== undefined || this.#closing !== null)
       return this.#dialler.dial({ ...target, ...timeout }, handler);
     return dialNamed(target, handler, {
@@ -262,11 +264,12 @@ async function load(): Promise<Result<QuicModule, string>> {
 function whyNot(error: unknown): string {
   const code = errorCode(error);
   if (code === 'ERR_MODULE_NOT_FOUND') return 'the package @matrixai/quic is not installed';
-  // The binary fails to load with an older C library, for example. The loader's message says which version is
-  // missing.
+  // The binary exists but does not load, for example because the system's C library is too old. The loader's
+  // message says which version is missing.
   if (code === 'ERR_DLOPEN_FAILED' && isError(error))
     return `the binary of @matrixai/quic does not run on this system: ${error.message.split('\n')[0]}`;
-  // The package has a binary for every x64 system, but a bundler breaks the code that finds it.
+  // The package has a binary for every x64 system. If none was found on x64, the likely cause is a bundler,
+  // which breaks the package's code for locating the binary.
   if (process.arch === 'x64')
     return 'the binary of @matrixai/quic was not found: if this program is bundled, mark grove-node as external. Otherwise install it again';
   return `the package @matrixai/quic has no binary for ${process.platform} on ${process.arch}`;

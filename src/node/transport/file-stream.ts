@@ -1,10 +1,10 @@
 /**
- * The second stream of a link, which carries the frames of files. Each frame is preceded by its length, in
- * four bytes big-endian.
+ * The second stream of a link, which carries the frames of file transfers. Each frame is preceded by its
+ * length, in four bytes big-endian.
  *
- * Only the dialler opens the stream, and its first byte is `opening`. The stream may arrive before the
- * dialler's hello. So the accepting side recognises the stream by that byte, and then pauses it until the
- * node has set a handler for frames.
+ * Only the node that dialled opens this stream, and it first sends the byte `opening`. The stream may arrive
+ * before that node's hello. So the accepting side recognises the stream by its first byte, and then pauses it
+ * until a handler for frames has been set.
  */
 
 import type { FileChannel, FileHandler } from '../ports/transport.ts';
@@ -15,13 +15,16 @@ import type { Stream } from './types.ts';
 /** The first byte of the file stream. No line of UTF-8 text can begin with it. */
 const opening = 0xf5;
 const lengthBytes = 4;
-/** Only frames that carry the content of a file are longer than this. */
+/** The longest frame that does not carry file content. */
 const shortFrameBytesMax = 128;
 
 interface FileStreamOwner {
   isClosing(): boolean;
   nowMs(): number;
-  /** Counts bytes that were sent or received towards the limit at which the link is renewed. */
+  /**
+   * Adds sent or received bytes to the link's total. When that total reaches its limit, the link is replaced
+   * by a new one.
+   */
   count(bytes: number): void;
   refuse(detail: string): void;
   overflow(): void;
@@ -50,16 +53,18 @@ export class FileStream implements FileChannel {
     return this.#stream?.bufferedBytes ?? 0;
   }
 
-  /** Whether a frame is arriving, or content of a file has arrived within the last `spanMs`. */
+  /**
+   * Whether part of a frame has arrived, or a frame with file content has arrived within the last `spanMs`.
+   */
   hasReceivedWithin(spanMs: number): boolean {
     return this.#frameBytes !== null || this.#owner.nowMs() - this.#longFrameAtMs < spanMs;
   }
 
-  /** Takes the stream that this end, or the peer, has opened. */
+  /** Starts to use `stream` as the file stream. `opener` says which side opened it. */
   attach(stream: Stream, opener: 'us' | 'peer'): void {
     this.#stream = stream;
-    // The stream also ends when the whole connection closes. Wait for a microtask, so that in that case the
-    // link reports the connection's close reason instead of this one.
+    // It is a protocol error if this stream ends by itself, but it also ends when the whole connection
+    // closes. Report the error in a microtask, so that a closing connection can report its own reason first.
     const ended = () => queueMicrotask(() => this.#owner.refuse('the stream for files ended'));
     stream.open({
       data: (bytes) => this.#received(bytes),

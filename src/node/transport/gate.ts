@@ -1,6 +1,6 @@
 /**
- * Admits inbound connections of every carrier: limits the handshakes in progress, then asks the trust set of
- * the requested protocol about the peer's key.
+ * Decides which inbound connections are accepted, over both QUIC and TCP. It limits the number of handshakes
+ * in progress. After a handshake, it asks the requested protocol whether it trusts the peer's key.
  */
 import type { LinkClosed } from '../ports/transport.ts';
 import { closeCodes } from '../protocol/index.ts';
@@ -73,7 +73,8 @@ export class Gate {
 }
 
 /**
- * Whether the close counts as a refusal. Time-outs, dropped handshakes and the stop of this endpoint do not.
+ * Whether a handshake that ended in this way is logged as a refused connection. It is not logged if it timed
+ * out, if it was dropped to make room for a newer one, or if this endpoint is stopping.
  */
 function isRefusal(end: LinkClosed): boolean {
   return end.code !== null && end !== givesWay && !(end.by === 'us' && end.code === closeCodes.shuttingDown);

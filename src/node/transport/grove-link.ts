@@ -1,6 +1,6 @@
 /**
- * One link, which carries lines in order over the first stream of a connection. It bounds its buffers in both
- * directions, and closes gracefully.
+ * A link between two members. It carries lines (one JSON message each) in order over the first stream of a
+ * connection. It bounds its buffers in both directions, and closes gracefully.
  */
 import type { FileHandler, Link, LinkClosed, LinkHandler } from '../ports/transport.ts';
 import {
@@ -17,9 +17,9 @@ import type { TransportTimers } from './timers.ts';
 import type { Connection, Stream } from './types.ts';
 
 export interface LinkRenewal {
-  /** Milliseconds after which the dialler closes a link with `ok`, to dial anew. */
+  /** The age at which a link is renewed: the node that dialled it closes it with `ok`, and dials again. */
   readonly ageMsMax: number;
-  /** Number of bytes, in both directions together, after which a link is renewed. */
+  /** A link is renewed (closed and dialled again) once it has carried this many bytes, sent and received. */
   readonly bytesMax: number;
 }
 
@@ -31,25 +31,26 @@ export interface LinkSettings {
 }
 
 /**
- * The accepting side's limits for renewing a link are higher by this factor. So it is normally the dialler
- * that closes the link, and it can then dial again.
+ * A link is closed and dialled again when it reaches a limit of age or bytes. On the accepting side those
+ * limits are higher by this factor. So the dialling side normally closes the link first, and can then redial.
  */
 const inboundRenewalFactor = 1.125;
 /**
- * A link is also renewed after it has received too many bytes of datagrams, even if they deliver no line.
- * Datagrams count for more bytes than the lines in them, so their limit is the link's byte limit times this
- * factor, and at least `wearBytesMin`.
+ * A QUIC link is renewed (closed and dialled again) when it has received too many bytes in datagrams, even if
+ * they contained no message. The limit is the link's limit for message bytes times this factor, and at least
+ * `wearBytesMin`. It has to be higher because datagrams are larger than the messages in them.
  */
 const wearFactor = 2;
 const wearBytesMin = 65_536;
 /**
- * The time-out for a slow transfer is extended while bytes keep arriving, but only complete lines of at least
- * this length count. Hellos are shorter, so a peer cannot extend the time-out by sending hellos.
+ * A complete line adds to `receivedBytes` only if it has at least this length. A node keeps waiting for a
+ * slow transfer while `receivedBytes` grows. Hellos are shorter, so a peer cannot prolong the wait by sending
+ * hellos.
  */
 const countedLineBytesMin = 1_024;
 /**
- * A `version` line of up to this length fits into one datagram, which is sent twice in case the first copy is
- * lost.
+ * A `version` line of up to this length fits into one datagram. That datagram is sent a second time if the
+ * peer does not acknowledge it quickly.
  */
 const repeatedLineBytesMax = 1_100;
 const stalledReason = 'transfer-stalled';
@@ -74,7 +75,7 @@ export class GroveLink implements Link {
   #bytes = 0;
   #readBytes = 0;
   #longLineBytes = 0;
-  /** The longest line sent since the stream's buffer was last empty. */
+  /** The length of the longest line that was sent since the stream's send buffer was last empty. */
   #longestLineBytes = 0;
   #malformed: string | null = null;
   #end: LinkClosed | null = null;
@@ -130,8 +131,9 @@ export class GroveLink implements Link {
   }
 
   /**
-   * The bytes that the carrier has received but not yet delivered. The carrier cannot tell which stream they
-   * belong to, so while files are arriving they do not count as part of a line.
+   * The number of bytes that QUIC or TLS has received, but cannot deliver yet. They count as part of the
+   * arriving line. While files are arriving, the result is 0, because the bytes might belong to the file
+   * stream instead.
    */
   get #heldBytes(): number {
     return this.#files?.hasReceivedWithin(this.#settings.stallMs) ? 0 : this.#connection.heldBytes;
@@ -150,12 +152,14 @@ export class GroveLink implements Link {
     if (this.#closing || this.#end !== null) return false;
     this.#longestLineBytes = Math.max(line.length, this.waitingBytes === 0 ? 0 : this.#longestLineBytes);
     const packed = this.#packer?.pack(line);
-    // Repeat the datagram of a short version. No later packet would reveal its loss, so QUIC would resend it
+    // A short `version` line fits into one datagram, so have that datagram sent again if it is not
+    // acknowledged quickly. If it were lost, no later packet would reveal the loss, and QUIC would resend it
     // only after a time-out.
     if ((packed ?? line).length <= repeatedLineBytesMax && peekType(line) === 'version')
       this.#connection.repeatNextDatagram();
     const bytesMax = bufferedBytesMaxFor(this.#longestLineBytes);
-    // Send the line at once, because a slow flush to disk may follow in the same turn of the event loop.
+    // Send the line now and not at the end of this turn of the event loop, because a slow flush to disk may
+    // come in between.
     const isWritten = packed
       ? this.#stream.writeNow(packed, bytesMax)
       : writeLine(this.#stream, line, bytesMax);
@@ -224,7 +228,7 @@ export class GroveLink implements Link {
 
   // t[impl link.lines]
   #received(bytes: Uint8Array): void {
-    // Input after our close is ignored.
+    // Once the link is closing, ignore everything that the peer sends.
     if (this.#closing) return;
     this.#readBytes += bytes.length;
     const { lines, refusal } = this.#lines.push(bytes);
@@ -240,8 +244,9 @@ export class GroveLink implements Link {
 
   // t[impl link.stalled]
   /**
-   * Closes the link if the rest of a partly received line stops arriving. Otherwise the peer's keep-alives
-   * would hold the connection open for ever. The peer then sends the line again over a new link.
+   * Closes the link if part of a line has arrived and the rest does not follow. Without this check, the
+   * peer's keep-alives would hold the stalled link open for ever. After the close, the peer sends the line
+   * again over a new link.
    */
   #watchArrival(): void {
     this.#stallTimer = null;
@@ -254,7 +259,7 @@ export class GroveLink implements Link {
     }, this.#settings.stallMs);
   }
 
-  /** The peer has closed its side of the stream and waits for us to close ours. */
+  /** Called when the peer has ended its side of the stream. Ends our side too, and closes the link. */
   #peerFinished(): void {
     this.#peerEnded = true;
     if (this.#closing) {
@@ -275,8 +280,8 @@ export class GroveLink implements Link {
   }
 
   /**
-   * If the link is closing and waits for the peer to end its stream, closes it at once. Otherwise does
-   * nothing.
+   * Cuts a graceful close short: closes the connection now, without waiting for the peer to end its stream.
+   * Does nothing if the link is not closing.
    */
   settle(): void {
     if (this.#closing && this.#end === null) this.#finishClose();
@@ -289,8 +294,9 @@ export class GroveLink implements Link {
   }
 
   /**
-   * Closes the link because its stream was aborted. That also happens when the whole connection closes. The
-   * microtask lets the link report the connection's close reason in that case.
+   * Closes the link with a protocol error, because its stream was aborted. The stream is also aborted when
+   * the whole connection closes. So this waits for a microtask, which lets a closing connection report its
+   * own reason first.
    */
   #brokeOff(reason: string): void {
     queueMicrotask(() => this.#refuse(`the stream broke off: ${reason}`));
@@ -320,7 +326,7 @@ export class GroveLink implements Link {
     this.#handler?.closed(end);
   }
 
-  /** Tells the handler about a malformed line or a close that happened before the link was opened. */
+  /** Tells the handler about a malformed line or a close, if one happened before `open` set the handler. */
   #tellEarlier(): void {
     const malformed = this.#malformed;
     this.#malformed = null;
@@ -331,8 +337,9 @@ export class GroveLink implements Link {
 }
 
 /**
- * Writes a line and its newline to the stream. Returns false when more than `bufferedBytesMax` would wait. A
- * line longer than `lineBytesMax` is not copied, so that all streams that send it share one buffer.
+ * Writes a line and its newline to the stream. Returns false if the stream would have to buffer more than
+ * `bufferedBytesMax`. A line longer than `lineBytesMax` is not copied, so that all streams that send it share
+ * one buffer.
  */
 export function writeLine(stream: Stream, line: Uint8Array, bufferedBytesMax: number): boolean {
   const pieces = line.length > lineBytesMax ? [line, newline] : [Buffer.concat([line, newline])];

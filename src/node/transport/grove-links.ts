@@ -1,6 +1,7 @@
 /**
- * The links of gossip: each is a connection with one client-initiated bidirectional stream and one JSON
- * object a line. The messages are defined in `src/node/protocol`.
+ * Dials and accepts the links over which members gossip. A link is a connection on which the client opens one
+ * bidirectional stream, and both sides write one JSON object per line. The messages are defined in
+ * `src/node/protocol`.
  */
 import type { Link, LinkTransport, TrustVerdict } from '../ports/transport.ts';
 import { closeCodes } from '../protocol/index.ts';
@@ -16,8 +17,8 @@ export const groveAlpn = 'bes.grove/1';
 
 export interface GroveLinksOptions {
   /**
-   * Addresses at which others can dial this node, but which it cannot find out by itself. The best comes
-   * first.
+   * Addresses at which other nodes can dial this node, and which it cannot discover by itself. The preferred
+   * address comes first.
    */
   readonly advertise?: readonly string[];
   /** The largest number of inbound connections that may be open at once. */
@@ -45,7 +46,7 @@ export interface GroveLinksOptions {
 export interface GroveLinks extends LinkTransport {
   /** The number of open links, inbound and outbound. */
   linkCount(): number;
-  /** Takes the protocol off the endpoint. Open links stay until they or the endpoint close. */
+  /** Unregisters the gossip protocol from the endpoint. Links that are already open stay open. */
   unregister(): void;
 }
 
@@ -53,13 +54,16 @@ const connectionsMaxDefault = 256;
 const firstStreamMsDefault = 5_000;
 const closeGraceMsDefault = 1_000;
 /**
- * A connection has one stream for lines and one for files. A third is allowed, so that the link can notice
- * and refuse it.
+ * A link uses two streams, one for messages and one for files. The connection lets a third stream through, so
+ * that the link can notice it and close with a protocol error.
  */
 const streamsPerConnectionMax = 3;
 
 // t[impl link.renewal]
-/** Links are renewed regularly, so that a peer cannot make one connection hold more and more memory. */
+/**
+ * Links are closed and dialled again regularly, so that a peer cannot make one connection use more and more
+ * memory.
+ */
 const linkRenewalDefault: LinkRenewal = { ageMsMax: 24 * 60 * 60_000, bytesMax: 64 * 1_048_576 };
 
 export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions = {}): GroveLinks {
@@ -96,8 +100,8 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
 
   // t[impl link.inbound]
   /**
-   * Waits for the stream of an inbound connection, and then creates its link. The client's first line opens
-   * that stream.
+   * Waits until the client of an inbound connection opens its stream, and then creates the link. The stream
+   * appears when the client's first line arrives.
    */
   function awaitStream(connection: Connection, found: (link: GroveLink) => void): void {
     const timer = timers.setTimeout(() => {
@@ -154,8 +158,8 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
     probe: ({ address, fingerprint }, done) => {
       learnFingerprint(address, groveAlpn, undefined, endpoint.proxy).then(
         (found) => done(found.ok && found.value === fingerprint),
-        // The probe rejects if no socket could be opened. That counts as a failure, because no new connection
-        // could be made either.
+        // `learnFingerprint` rejects if it cannot open a socket. Report that as a failed probe, because no
+        // other new connection could be made either.
         () => done(false),
       );
     },
@@ -166,7 +170,8 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
     // t[impl link.trust]
     setTrust: (next) => {
       judge = next;
-      // A link that is already closing and has lost its trust closes at once, with its original reason.
+      // If a link is already closing and its peer is no longer trusted, finish the close at once. The link
+      // keeps its original close reason.
       for (const link of links) if (judge(link.fingerprint) !== null) link.settle();
       registration.recheck();
     },

@@ -1,7 +1,8 @@
 /**
- * Limits the number of handshakes in progress. When there are many in total, or a few from one address, a new
- * client must first answer a QUIC Retry packet. That proves that its source address is not spoofed. Such
- * proven addresses have a higher limit, because a whole site may share one address.
+ * Limits the number of inbound handshakes in progress. When there are many in total, or a few from one
+ * address, a new client must first answer a QUIC Retry packet. The answer proves that the client's source
+ * address is not spoofed. An address that has been proven in this way has a higher limit, because a whole
+ * site may share one address.
  */
 import type { TransportLimits } from './limits.ts';
 
@@ -50,8 +51,9 @@ export class HandshakeLimits {
   // t[impl limits.handshakes]
   /**
    * Counts a new handshake against the limits, and returns the function to call when it ends. If a limit is
-   * reached, the oldest handshake is dropped. Honest handshakes finish within two round trips, before they
-   * become the oldest, so a flood cannot block them, whichever protocol they request.
+   * reached, the oldest handshake is dropped to make room. An honest handshake finishes within two round
+   * trips, before it becomes the oldest. So a flood of handshakes cannot lock out honest clients of any
+   * protocol.
    */
   start(host: string, proven: boolean, evict: () => void): () => void {
     const group = addressGroup(host);
@@ -101,7 +103,8 @@ function countOf(counts: ReadonlyMap<string, number>, key: string): number {
 }
 
 /**
- * Changes a count. A key is deleted at zero, so that the maps grow no larger than the handshakes in progress.
+ * Adds `difference` to the count for `key`. A count of zero is deleted, so that the map never has more
+ * entries than there are handshakes in progress.
  */
 function add(counts: Map<string, number>, key: string, difference: number): void {
   const count = countOf(counts, key) + difference;

@@ -1,6 +1,7 @@
 /**
- * A node's identity: an Ed25519 key in `oi.key` of its data directory, created at the first start, and the
- * certificate made from it in memory. The fingerprint is the SHA-256 of the key's SubjectPublicKeyInfo.
+ * A node's identity is an Ed25519 key, which is created at the first start and stored as `oi.key` in the data
+ * directory. The certificate is made from that key, and exists only in memory. The fingerprint is the SHA-256
+ * of the key's SubjectPublicKeyInfo.
  */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
@@ -119,9 +120,11 @@ function readKeyFile(path: string): KeyObject | null {
 
 // t[impl identity.pkcs8-version-2]
 /**
- * Converts an Ed25519 key from version 2 of PKCS#8 (RFC 5958) to version 1, and returns anything else
- * unchanged. Version 2 has the public key after the private one, which not every OpenSSL can read. Rust's
- * `ring` writes the public key with an explicit tag, and `ed25519-dalek` with an implicit one.
+ * Converts an Ed25519 key from version 2 of PKCS#8 (RFC 5958) to version 1, because not every OpenSSL can
+ * read version 2. Any other input is returned unchanged.
+ *
+ * Version 2 adds the public key after the private one. Rust's `ring` writes the public key with an explicit
+ * tag and `ed25519-dalek` with an implicit one, and both forms are accepted.
  */
 function plainPkcs8(bytes: Buffer): Buffer {
   const parts = version2.exec(bytes.toString('hex'));
@@ -143,7 +146,9 @@ const version1Prefix = '302e020100300506032b657004220420';
 const version2 =
   /^30[0-9a-f]{2}020101300506032b657004220420([0-9a-f]{64})(?:a0[0-9a-f]*)?(?:812100|a123032100)([0-9a-f]{64})$/;
 
-/** Creates the key file. Of two simultaneous starts, one creates the key and the other loads it. */
+/**
+ * Creates the key file. If two processes start at the same time, one creates the key and the other loads it.
+ */
 function createKeyFile(path: string): KeyObject {
   const { privateKey } = generateKeyPairSync('ed25519');
   try {

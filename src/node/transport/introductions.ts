@@ -1,8 +1,11 @@
 /**
- * The protocol `bes.introduce/1`, on which a member shows its version to a member that does not know its key.
- * It is the only protocol on which a member dials without a pinned key. The server opens a stream and writes
- * the version as one line, and the client then closes the connection. The client opens no stream, so a
- * stranger who answers the dial gets nothing but the handshake.
+ * The protocol `bes.introduce/1`. A member that has lost contact with its grove dials an old address, without
+ * knowing which node is there now. That node (the server) introduces itself by sending its version, which
+ * lists the members.
+ *
+ * This is the only protocol on which a member dials without expecting a particular key. The server opens a
+ * stream and writes the version as one line, and the client then closes the connection. The client opens no
+ * stream, so a stranger who answers the dial gets nothing but the handshake.
  */
 import type { Introduction, TrustVerdict } from '../ports/transport.ts';
 import {
@@ -22,11 +25,14 @@ import type { Connection, Endpoint } from './types.ts';
 export const introductionAlpn = 'bes.introduce/1';
 
 /**
- * The number of connections is small, because each holds a whole version in its send buffer. A member that is
- * refused asks again later.
+ * The most introductions that a node sends at once. The limit is small, because each connection holds a whole
+ * version in its send buffer. A member that is refused asks again later.
  */
 const connectionsMax = 32;
-/** The interval over which an arriving introduction must keep the minimum transfer rate. */
+/**
+ * While an introduction arrives, its transfer rate is checked at this interval. The client gives up if the
+ * rate is below the minimum.
+ */
 const lookMs = 15_000;
 
 type ProvenCapacity = (fingerprint: string, roster: Uint8Array) => number | undefined;
@@ -90,8 +96,8 @@ export function askIntroduction(
 }
 
 /**
- * Reads the version that the server sends, and closes. Returns a function that cancels without calling
- * `done`.
+ * Reads the version that the server sends, closes the connection, and calls `done`. Returns a function that
+ * cancels the reading without calling `done`.
  */
 function readLine(
   connection: Connection,

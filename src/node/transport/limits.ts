@@ -1,8 +1,11 @@
-/** Every bound and delay of the transport in one place, with the relations between them. */
+/** The limits and time-outs of the transport. `resolveLimits` checks the relations between them. */
 import { assert } from '../protocol/index.ts';
 
 export const transportLimits = {
-  /** Idle time-out: a connection without input for this long closes. Always finite, on both sides. */
+  /**
+   * The idle time-out: a connection that receives nothing for this long is closed. Both sides apply it, and
+   * it cannot be switched off.
+   */
   idleTimeoutMs: 30_000,
   /** A connection that has received nothing for this long sends a keep-alive, which the peer must answer. */
   keepAliveMs: 15_000,
@@ -18,17 +21,19 @@ export const transportLimits = {
   shutdownMs: 2_000,
 
   /**
-   * Largest number of accepted handshakes in progress, over all protocols. Beyond it the oldest is dropped.
+   * Largest number of inbound handshakes in progress, for all protocols together. When another one begins,
+   * the oldest is dropped.
    */
   handshakesMax: 512,
   /**
-   * Largest number of handshakes in progress from one address that may be spoofed. A further client at that
-   * address must first prove the address by answering a QUIC Retry packet.
+   * Largest number of handshakes in progress from one source address, as long as that address might be
+   * spoofed. Any further client must first prove that it has the address, by answering a QUIC Retry packet.
    */
   handshakesPerUnprovenAddressMax: 8,
   /**
-   * Largest number of handshakes in progress from one address that is known not to be spoofed. A whole site
-   * may share such an address. Beyond the limit, its oldest handshake is dropped.
+   * Largest number of handshakes in progress from one source address that is proven not to be spoofed. The
+   * limit is high, because a whole site may share the address. When another handshake begins, the oldest from
+   * the same address is dropped.
    */
   handshakesPerProvenAddressMax: 128,
   /**
@@ -42,52 +47,60 @@ export const transportLimits = {
   /** Largest number of inbound connections from one fingerprint, unless the protocol sets its own limit. */
   connectionsPerFingerprintMax: 2,
   /**
-   * When a key already has as many connections as it may, its new connection replaces an old one that has
-   * been silent for this long. Because of keep-alives, a working connection is never silent for so long.
+   * A peer at its connection limit may still connect if one of its old connections has been silent for this
+   * long. The new connection then replaces the silent one. Keep-alives ensure that a working connection is
+   * never silent for so long.
    */
   silentMs: 20_000,
   /** Largest number of dials in progress at once. */
   dialsMax: 256,
   /**
-   * Largest number of closed connections that are kept to repeat their close message. Beyond it the oldest is
-   * dropped.
+   * Largest number of closed connections that are kept so that they can repeat their close message if it was
+   * lost. When there are more, the oldest is dropped.
    */
   lingeringMax: 256,
-  /** Log lines about refused connections in a minute. Further refusals are only counted. */
+  /** At most this many refused connections are logged per minute. Further ones are only counted. */
   refusalLinesPerMinuteMax: 30,
 
-  /** Streams of each kind the server may open on a connection we dialled. */
+  /**
+   * On a connection that we dialled, the server may open this many bidirectional streams, and as many
+   * unidirectional ones.
+   */
   serverStreamsMax: 16,
-  /** Unidirectional streams a client may have open. */
+  /** How many unidirectional streams a client may have open at once. */
   clientUnidirectionalStreamsMax: 4,
-  /** Largest number of bytes that one stream buffers while the connection cannot take them. */
+  /** Largest number of bytes that may wait in a stream's send buffer. */
   streamBufferedBytesMax: 1_114_112,
-  /** Initial receive window of a connection: unread bytes that the peer may send. */
+  /** Initial receive window of a connection: how many bytes the peer may send before we read any. */
   connectionWindowBytes: 4 * 1_048_576,
   /** Initial receive window of one stream. */
   streamWindowBytes: 1_048_576,
   /**
-   * Receive windows grow for a fast reader. These are the limits for a connection's window and a stream's.
+   * Receive windows grow when the data is read quickly. A connection's window can grow to this size, and a
+   * stream's window to the size below.
    */
   connectionWindowBytesMax: 8 * 1_048_576,
   streamWindowBytesMax: 4 * 1_048_576,
 
-  // Use the smallest datagram limit that QUIC allows, which the handshake's own datagrams reach. A path that
-  // drops this size then fails already at the handshake. With a higher limit, a path could let the handshake
-  // through and then never deliver a payload.
+  // 1,200 bytes is the lowest limit that QUIC allows, and the handshake already uses datagrams of that size.
+  // So if a network path drops them, the handshake itself fails. With a higher limit, a path could let the
+  // handshake through and then never deliver a payload.
   /** Largest number of bytes in the UDP datagrams that we send. */
   datagramBytesMax: 1_200,
   /** How many datagrams a connection may send in a row before other connections get their turn. */
   datagramsPerTurnMax: 32,
-  /** Datagrams waiting for the operating system; more are dropped, as a full network would. */
+  /**
+   * Largest number of datagrams that may wait in the socket's send queue. While the queue is longer,
+   * connections hold their packets back.
+   */
   datagramsQueuedMax: 1_024,
 };
 
 export type TransportLimits = Readonly<typeof transportLimits>;
 
 /**
- * The accepting side waits a quarter longer before it sends a keep-alive, so that normally only the dialler
- * sends them.
+ * The accepting side waits 25% longer than the dialling side before it sends a keep-alive. So normally only
+ * the dialling side sends keep-alives.
  */
 export const inboundKeepAliveFactor = 1.25;
 

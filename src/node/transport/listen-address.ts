@@ -10,7 +10,7 @@ const mappedPrefix = '::ffff:';
 
 export interface ListenAddress {
   readonly address: Address;
-  /** `ip:port` or `[ip]:port` with the real port. */
+  /** The address as `ip:port` or `[ip]:port`. Once it is bound, this has the assigned port instead of 0. */
   readonly text: string;
   /** True for an IPv6 socket that carries IPv4 too. */
   readonly dualStack: boolean;
@@ -40,7 +40,7 @@ export function listenError({ text }: ListenAddress, cause: Error): ListenError 
   return new ListenError(`cannot listen on ${text}: ${bindHint(cause)}`, { cause });
 }
 
-/** Whether another program has the port. */
+/** Whether listening failed because the port is already in use. */
 export function isPortTaken(error: unknown): boolean {
   return error instanceof ListenError && errorCode(error.cause) === 'EADDRINUSE';
 }
@@ -55,8 +55,8 @@ function bindHint(error: Error): string {
 
 // t[impl listen.mapped]
 /**
- * Converts the peer's host that a socket reports to the usual IP literal. A mapped IPv4 address becomes plain
- * IPv4, and an IPv6 zone is removed.
+ * Converts a peer's IP address from the form that a socket reports to the usual form. An IPv4-mapped address
+ * such as `::ffff:192.0.2.7` becomes plain IPv4, and an IPv6 zone such as `%eth0` is removed.
  */
 export function hostOfSocketHost(socketHost: string): string {
   if (socketHost.startsWith(mappedPrefix)) return socketHost.slice(mappedPrefix.length);
@@ -72,7 +72,10 @@ export function socketHostOf(host: string, { dualStack }: ListenAddress): string
 }
 
 // t[impl dial.socket]
-/** Which of the listen addresses a dial to `target` leaves from, or why none can. */
+/**
+ * Chooses the listening address to use as the source of a dial to `target`, or explains why none of them can
+ * be used.
+ */
 export function chooseSource<Source extends ListenAddress>(
   sources: readonly Source[],
   target: Address,
@@ -91,8 +94,9 @@ export function chooseSource<Source extends ListenAddress>(
 }
 
 /**
- * Ranks a listen address as the source of a dial, higher for better. A wildcard reaches every target. A
- * loopback address reaches only loopback, and any other address is best for targets other than loopback.
+ * Rates a listening address as the source of a dial to `target`. Higher is better. A specific address is best
+ * if it matches the target, which means that both are loopback addresses or neither is. A wildcard comes
+ * next, because it reaches every target. A specific address that does not match comes last.
  */
 function rank({ address }: ListenAddress, target: Address): number {
   if (address.kind === 'unspecified') return address.family === target.family ? 3 : 2;

@@ -1,4 +1,4 @@
-/** The interface of the transport's log; a pino logger fits. */
+/** The logger that the transport writes to. A pino logger satisfies this interface. */
 
 export interface TransportLog {
   debug(fields: object, message: string): void;

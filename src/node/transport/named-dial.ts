@@ -1,7 +1,7 @@
 /**
- * Dials host names. Each dial resolves the name with the system's resolver (`/etc/hosts`, DNS, mDNS) and then
- * dials its addresses one shortly after the other. The first connection wins. IP addresses are dialled
- * unchanged.
+ * Dials host names. Each dial resolves the name with the system's resolver (`/etc/hosts`, DNS, mDNS). It then
+ * dials the resulting addresses with a short delay between them, and the first connection wins. A target that
+ * is already an IP address is dialled directly.
  */
 
 import { errorCode, lookUpMsMax, lookUpName } from '../../support/files/index.ts';
@@ -24,7 +24,8 @@ interface NamedDialParts {
   /** Resolves a name, by default with the system's resolver. Rejects with an error that has a `code`. */
   readonly lookUp?: (name: string, signal: AbortSignal) => Promise<readonly string[]>;
   /**
-   * Look-ups in progress, each with the function that fails its dial. The endpoint calls them when it stops.
+   * For each look-up in progress, a function that makes its dial fail. The endpoint calls these functions
+   * when it stops.
    */
   readonly lookUps?: Set<(failure: DialFailure) => void>;
 }
@@ -38,8 +39,8 @@ const addressesMax = 8;
 const staggerMs = 250;
 
 /**
- * Returns the time-outs for a dial by a command, for which a person is waiting. If `ms` is given, it limits
- * both the dial and the look-up of the host name.
+ * Returns the time-outs for a dial from the command line, where a person is waiting. If `ms` is given, it
+ * limits both the dial and the look-up of the host name.
  */
 export function commandTimeouts(ms?: number): Pick<DialTarget, 'timeoutMs' | 'lookUpMs'> {
   return { timeoutMs: ms ?? 5_000, lookUpMs: ms ?? lookUpMsMax };
@@ -141,7 +142,10 @@ class NameRace {
   }
 }
 
-/** The valid addresses among the results, without duplicates. */
+/**
+ * Turns the IP addresses from a look-up into addresses to dial. Drops duplicates, and addresses that cannot
+ * be dialled.
+ */
 function dialableOf(found: readonly string[], port: number): string[] {
   const addresses = found.flatMap((ip) => {
     const address = parseAddress(formatHostPort(ip, port));
@@ -151,7 +155,8 @@ function dialableOf(found: readonly string[], port: number): string[] {
 }
 
 /**
- * Combines the failures of a name's addresses. The error of a node that answered is preferred to a time-out.
+ * Combines the failures of all addresses of a host name into one. If a node answered at some address, the
+ * result has the kind and code of that failure, which say more than a time-out does.
  */
 function mostInformative(failures: readonly DialFailure[]): DialFailure {
   const silent = ['unreachable', 'timeout'];

@@ -1,19 +1,22 @@
 /**
- * Remembers the addresses whose network path may drop long packets, which we call a narrow path. TCP dials to
+ * Remembers the addresses whose network path may drop long packets. We call such a path narrow. TCP dials to
  * those addresses use short segments.
  *
- * On a narrow path, a TCP connection falls silent at the first long line, because keep-alives wait behind
- * that line. This looks exactly like an outage, so every connection or dial that ends in silence counts as a
- * sign of a narrow path. A wrong guess costs only some extra headers, for a day at most.
+ * On a narrow path, a TCP connection falls silent at the first long message, because that message never
+ * arrives and the keep-alives are queued behind it. This looks exactly like an outage. So every TCP
+ * connection or dial that ends in silence counts as a sign of a narrow path. A wrong guess costs only some
+ * extra packet headers, for a day at most.
  */
 import type { DialFailure, LinkClosed } from '../ports/transport.ts';
 import { longPacketsReason } from './close-reasons.ts';
 import type { CarrierName, NarrowPath } from './types.ts';
 
 /**
- * Why a path is thought to be narrow. `dropped-over-quic`: QUIC noticed that long datagrams were lost.
- * `silent`: a connection ended without a close message. `relinked`: the dial after such an end succeeded.
- * `unanswered`: a dial timed out.
+ * The evidence that a network path drops long packets:
+ * - `dropped-over-quic`: QUIC noticed that long datagrams were lost.
+ * - `silent`: a TCP connection ended without a close message.
+ * - `relinked`: a TCP connection ended without a close message, but the next dial succeeded.
+ * - `unanswered`: a dial timed out.
  */
 type Sign = 'dropped-over-quic' | 'silent' | 'relinked' | 'unanswered';
 
@@ -35,8 +38,8 @@ export class NarrowPaths {
   }
 
   /**
-   * Lists the paths that are reported to the operator as dropping long packets. Paths that have merely been
-   * silent are left out, because an outage would explain that as well.
+   * Lists the paths that drop long packets, for the operator. A path is left out if the only evidence is that
+   * the peer did not answer, because an outage would explain that just as well.
    */
   list(): readonly NarrowPath[] {
     return [...this.#signs.keys()].flatMap((address) => {
@@ -53,8 +56,8 @@ export class NarrowPaths {
 
   /**
    * Records a failed dial. A time-out suggests that the path drops long packets. Any other failure shows that
-   * the peer or the network is down. That also explains why an earlier connection fell silent, so the
-   * suspicion from that silence is dropped.
+   * the peer or the network is down. Such an outage also explains why an earlier connection to the address
+   * fell silent, so the path is no longer suspected because of that silence.
    */
   failed(address: string, { kind }: DialFailure): void {
     if (kind === 'timeout') this.#note(address, 'unanswered');
@@ -62,7 +65,7 @@ export class NarrowPaths {
   }
 
   connected(address: string, carrier: CarrierName): void {
-    // A QUIC handshake consists of long datagrams, so its success shows that the path is not narrow.
+    // A QUIC handshake consists of long datagrams, so its success shows that the path does not drop them.
     if (carrier === 'quic') this.#signs.delete(address);
     else if (this.#signOf(address) === 'silent') this.#note(address, 'relinked');
   }

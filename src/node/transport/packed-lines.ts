@@ -1,15 +1,15 @@
 /**
- * Compresses ("packs") the lines of a link with deflate. Most lines repeat much of those before them: the
+ * Compresses ("packs") the lines of a link with deflate. Most lines repeat much of the earlier ones: the
  * grove's id, fingerprints, hashes and field names. So a short line is deflated with the link's history as
- * its dictionary. The history is the most recent bytes of the short packed lines that were sent in the same
+ * its dictionary. The history is the last 4 KiB of the short lines that were sent packed in the same
  * direction.
  *
- * Both ends must always have the same history. This holds because the stream delivers each byte once and in
- * order, a packed line is either written or the link ends, and a new link begins with empty histories. No
- * zlib state is kept between lines, because a hub has a thousand links.
+ * Both ends must always have the same history. Three things ensure that: the stream delivers each byte once
+ * and in order, the link ends if a packed line cannot be written, and a new link begins with an empty
+ * history. No zlib state is kept between lines, because a hub has a thousand links.
  *
- * A packed line begins with a head of three bytes: five set bits, with which no UTF-8 text begins, followed
- * by the length of the body.
+ * A packed line has a header of three bytes, followed by the deflated body. The first five bits of the header
+ * are set, which no UTF-8 text can begin with. The other bits are the length of the body.
  */
 import { constants, deflateRawSync, inflateRawSync } from 'node:zlib';
 import { orElse } from '../../support/files/index.ts';
@@ -20,7 +20,10 @@ const headBytes = 3;
 const headMark = 0xf8_00_00;
 const newline = 0x0a;
 const historyBytesMax = 4_096;
-/** The size limit for a line with its newline, and for a packed body. */
+/**
+ * The size limit of a packed line. It applies to the compressed body, and also to the original text including
+ * its newline.
+ */
 const packedBytesMax = runLineBytesMax + 1;
 /**
  * The highest allowed compression ratio. It bounds the work that a peer can cause with a decompression bomb.
@@ -44,9 +47,9 @@ const sentVersions = new WeakMap<Uint8Array, { links: number; body?: Uint8Array 
 assert(packedBytesMax < 2 ** 24 - headMark, 'the length of a body fits beside the mark');
 
 /**
- * Whether a line is sent deflated. An attacker who can put text beside a secret can learn the secret from the
- * deflated size. So only message types whose secrets are already encrypted are deflated. A long version is
- * also sent plain, so that all links can share one buffer for it.
+ * Whether a line is compressed before it is sent. An attacker who can put text beside a secret can learn the
+ * secret from the compressed size. So only message types whose secrets are already encrypted are compressed.
+ * A long `version` line is not compressed, so that all links can share one buffer for it.
  */
 function isPacked(type: string | null, line: Uint8Array): boolean {
   if (type === 'run') return line.length < packedBytesMax;
@@ -58,9 +61,9 @@ export class LinePacker {
   readonly #history = new History();
 
   /**
-   * Returns the packed line, or null if the line is to be sent plain. The caller must send a packed line
-   * before any other line, because the compression history already includes it, and the receiver's history
-   * has to stay the same.
+   * Returns the compressed line, or null if the line should be sent uncompressed. A compressed line has
+   * already been added to the compression history. So the caller must send it before any other line, or the
+   * receiver's history would differ from ours.
    */
   pack(line: Uint8Array): Uint8Array | null {
     const type = peekType(line);
@@ -69,7 +72,7 @@ export class LinePacker {
     const body = type === 'version' ? this.#deflateVersion(line, text) : this.#deflate(text);
     if (body.length >= text.length) return null;
     this.#history.add(text);
-    // Pad the body with zeros where it would exceed the compression ratio that the receiver allows.
+    // The receiver refuses a line that is compressed by more than `ratioMax`, so pad such a body with zeros.
     const bodyBytes = Math.max(body.length, Math.ceil(text.length / ratioMax));
     const packed = Buffer.concat([new Uint8Array(headBytes), body], headBytes + bodyBytes);
     packed.writeUIntBE(headMark + bodyBytes, 0, headBytes);
@@ -82,9 +85,9 @@ export class LinePacker {
   }
 
   /**
-   * Deflates a version. A hub sends the same version over all its links in one turn of the event loop. To
-   * save time, all but the first few links share one deflated body. That body uses no link's history as its
-   * dictionary, so every receiver can inflate it.
+   * Compresses a `version` line. A hub sends the same version over all its links in one turn of the event
+   * loop. To save time, only the first few links compress it with their own history as the dictionary. The
+   * others share one result that uses no dictionary, which every receiver can inflate.
    */
   #deflateVersion(line: Uint8Array, text: Uint8Array): Uint8Array {
     const sent = sentVersions.getOrInsertComputed(line, () => ({ links: 0 }));
@@ -97,7 +100,10 @@ export class LinePacker {
 
 interface UnpackedLines {
   readonly lines: readonly Uint8Array[];
-  /** Why the link must end. The lines before the fault are still returned. */
+  /**
+   * Null while the received bytes are valid. Otherwise the reason why they are not, and the link must close.
+   * The lines before the invalid bytes are still returned.
+   */
   readonly refusal: string | null;
 }
 
@@ -109,9 +115,9 @@ interface UnpackedLines {
 export class LineUnpacker {
   readonly #splitter: LineSplitter;
   readonly #history = new History();
-  /** The bytes that have arrived so far of a packed line's head or body. */
+  /** The part of a compressed line's header or body that has arrived so far. */
   readonly #arrived = new ByteQueue();
-  /** The length of the packed body that is arriving, or null until its head is complete. */
+  /** The length of the compressed body that is arriving, or null until its header is complete. */
   #bodyBytes: number | null = null;
   #refusal: string | null = null;
 
@@ -119,7 +125,7 @@ export class LineUnpacker {
     this.#splitter = splitter;
   }
 
-  /** Bytes of the unfinished line, as they have arrived. */
+  /** How many bytes of the unfinished line have arrived, counted before decompression. */
   get pendingBytes(): number {
     return this.#splitter.pendingBytes + this.#arrived.length + (this.#bodyBytes === null ? 0 : headBytes);
   }
@@ -129,8 +135,8 @@ export class LineUnpacker {
   }
 
   /**
-   * Takes received bytes, and returns the lines that they complete. After a refusal all further bytes are
-   * ignored.
+   * Takes received bytes, and returns the lines that they complete. After an invalid line, all further bytes
+   * are ignored.
    */
   push(chunk: Uint8Array): UnpackedLines {
     const lines: Uint8Array[] = [];
@@ -186,8 +192,9 @@ function inflated(body: Uint8Array, dictionary: Uint8Array): Uint8Array | null {
 }
 
 /**
- * The most recent bytes of the short packed lines in one direction of a link. The history has a buffer of its
- * own, because a slice of Node's pool would keep the whole pool alive.
+ * The compression dictionary for one direction of a link: the last bytes of the short lines that were sent
+ * compressed. It has a buffer of its own, because a slice of Node's buffer pool would keep the whole pool in
+ * memory.
  */
 class History {
   readonly #buffer = new Uint8Array(historyBytesMax);

@@ -42,7 +42,10 @@ export async function learnFingerprint(
   return result;
 }
 
-/** Where an endpoint that only dials `address` listens: any free port, of the family that is needed. */
+/**
+ * Returns the local address to bind for a dial to `address`: any free port, in the same IP family as the
+ * target.
+ */
 function dialOnlyListen(address: string): string {
   const target = parseAddress(address);
   if (target?.family === 6) return target.kind === 'loopback' ? '[::1]:0' : '[::]:0';

@@ -1,13 +1,16 @@
 /**
- * The protocols of an endpoint, distinguished by ALPN. Each has its own trust set, limits and connections,
- * independent of the others.
+ * The protocols that an endpoint serves, distinguished by their ALPN names. Each protocol has its own trusted
+ * keys, limits and connections.
  */
 import { assert, closeCodes } from '../protocol/index.ts';
 import type { CarriedConnection } from './connection.ts';
 import type { TransportLimits } from './limits.ts';
 import type { ProtocolRegistration, Registration } from './types.ts';
 
-/** Why a connection is refused: its close code and the name of its counter. */
+/**
+ * Why a connection is refused. `code` and `reason` are sent to the peer, and `counter` names the statistic
+ * that counts the refusal.
+ */
 export interface ConnectionRefusal {
   readonly code: number;
   readonly reason: string;
@@ -34,7 +37,10 @@ interface Entry {
 export class ProtocolRegistry {
   readonly #options: RegistryOptions;
   readonly #entries = new Map<string, Entry>();
-  /** Connections of protocols that are only dialled, or not registered any more. */
+  /**
+   * The connections that belong to no registered protocol. Either this endpoint only dials their protocol, or
+   * it has been unregistered.
+   */
   readonly #others = new Set<CarriedConnection>();
 
   constructor(options: RegistryOptions) {
@@ -46,8 +52,8 @@ export class ProtocolRegistry {
   }
 
   /**
-   * The highest stream limit of any protocol. QUIC has to fix the limit before it knows which protocol a
-   * client wants.
+   * The highest stream limit among the registered protocols. QUIC uses it for every inbound connection,
+   * because it must set the limit before it knows which protocol the client wants.
    */
   get streamsMax(): number {
     return Math.max(0, ...[...this.#entries.values()].map((entry) => entry.protocol.streamsPerConnectionMax));
@@ -73,8 +79,8 @@ export class ProtocolRegistry {
 
   // t[impl trust.per-protocol]
   /**
-   * Judges an inbound connection whose key has been proved. Returns the protocol that takes it, or the
-   * refusal to close it with.
+   * Decides whether to accept an inbound connection, after the handshake has proved the peer's key. Returns
+   * the protocol that will handle the connection, or the reason for refusing it.
    */
   judge(
     alpn: string,
@@ -110,7 +116,8 @@ export class ProtocolRegistry {
         const reason = `already ${same.length} connections from this key`;
         return { code: closeCodes.busy, reason, counter: 'fingerprint_max' };
       }
-      // The silent connection was probably left behind by a peer that has restarted.
+      // Replace the silent connection with the new one. The peer has probably restarted, and left the old
+      // connection behind.
       quietest.closeNow(closeCodes.duplicate, 'replaced by a newer connection');
       return null;
     }
@@ -132,9 +139,9 @@ export class ProtocolRegistry {
   }
 
   /**
-   * Whether the peer of a finished dial is still trusted. If the set of trusted keys changed during the dial,
-   * the peer is checked again, and its connection is closed if it is refused. Otherwise it is enough that the
-   * peer has the expected fingerprint.
+   * Checks at the end of a dial that the peer is still trusted. Normally it is enough that the peer has the
+   * expected fingerprint. But if the set of trusted keys changed during the dial, the protocol is asked
+   * again. If it now refuses the peer, the connection is closed.
    */
   stillTrusted(connection: CarriedConnection, rechecksBefore: number): boolean {
     const entry = this.#entries.get(connection.alpn);

@@ -1,6 +1,6 @@
 /**
- * Logs refused connections with their reason. The number of lines in a minute is limited, because anybody can
- * cause refusals. The next minute's first line contains the number of omitted ones.
+ * Logs refused connections with their reason. The number of log lines per minute is limited, because anybody
+ * can cause refusals. If some refusals were not logged, the next log line says how many.
  */
 
 import type { LinkClosed } from '../ports/transport.ts';

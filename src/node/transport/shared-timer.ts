@@ -1,4 +1,7 @@
-/** One timer for many waiting callbacks, most of which are withdrawn before it fires. */
+/**
+ * A single timer that many callbacks share. This is cheaper than a timer for each, because most callbacks are
+ * withdrawn before it fires.
+ */
 import type { TransportTimers } from './timers.ts';
 
 export class SharedTimer {
@@ -12,7 +15,10 @@ export class SharedTimer {
     this.#delayMs = delayMs;
   }
 
-  /** Calls `callback` once, after the delay or earlier. The callback must not throw. */
+  /**
+   * Calls `callback` once, when the shared timer fires. That is sooner than the full delay if the timer is
+   * already running. The callback must not throw.
+   */
   add(callback: () => void): void {
     if (this.#waiting.size === 0) this.#timer = this.#timers.setTimeout(() => this.#fire(), this.#delayMs);
     this.#waiting.add(callback);

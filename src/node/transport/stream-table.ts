@@ -1,22 +1,25 @@
 /**
- * The streams of one connection. The table gives ids to our streams, admits those of the peer, and reads and
- * flushes all of them whenever the connection calls `attend`.
+ * The streams of one connection. The table assigns ids to the streams that we open, and accepts those that
+ * the peer opens. Whenever the connection calls `attend`, it reads and flushes all streams.
  */
 import { closeCodes } from '../protocol/index.ts';
 import { CarriedStream, type StreamOwner } from './stream.ts';
 import type { Stream } from './types.ts';
 import { type StreamWire, serverBit, unidirectionalBit } from './wire.ts';
 
-/** The buffer into which all streams read from their wire. Its size limits one read. */
+/** A scratch buffer that all streams use to read received data. Its size limits one read. */
 const scratch = new Uint8Array(65_536);
-/** How many ids of broken streams are remembered, because the wire may still report events for them. */
+/**
+ * How many ids of aborted streams are remembered. QUIC or TCP may still report events for such a stream, and
+ * it must not be mistaken for a new one.
+ */
 const brokenIdsMax = 256;
 
 interface StreamTableOptions extends Omit<StreamOwner, 'reading' | 'forget'> {
   readonly direction: 'inbound' | 'outbound';
-  /** Bidirectional streams the peer may have open. */
+  /** How many bidirectional streams the peer may have open at once. */
   readonly peerStreamsMax: number;
-  /** The peer opened more streams than allowed, and one was reset. */
+  /** Called when a stream of the peer was reset because the peer has too many open. */
   refused(): void;
 }
 
@@ -45,7 +48,7 @@ export class StreamTable {
     };
   }
 
-  /** True when no stream holds bytes the wire has not taken. */
+  /** True when the send buffers of all streams are empty. */
   get flushed(): boolean {
     for (const stream of this.#streams.values()) if (stream.bufferedBytes > 0) return false;
     return true;
@@ -70,7 +73,10 @@ export class StreamTable {
     queueMicrotask(() => this.#deliver());
   }
 
-  /** For every stream, delivers the data that has arrived, and hands waiting data to the wire. */
+  /**
+   * For every stream, delivers the data that has arrived, and passes buffered outgoing data on to QUIC or
+   * TCP.
+   */
   attend(wire: StreamWire): void {
     // Most packets carry only acknowledgements, and asking whether anything is readable is cheaper than
     // fetching an empty list of streams.
@@ -79,8 +85,8 @@ export class StreamTable {
   }
 
   #read(wire: StreamWire): void {
-    // Read a lone stream directly. Most connections have only one, and fetching QUIC's list of readable
-    // streams takes longer than the read.
+    // If the connection has only one stream, as most do, read it directly. Fetching QUIC's list of readable
+    // streams would take longer than the read itself.
     const [only] = this.#streams.size === 1 ? this.#streams.values() : [];
     if (only !== undefined && wire.isStreamReadable(only.id)) {
       only.read(wire, scratch);
@@ -108,7 +114,8 @@ export class StreamTable {
         failures.push(error);
       }
     }
-    // The first error is thrown only now, so that the handlers of all streams have been called.
+    // If handlers threw errors, rethrow the first one. This is done last, so that every stream's handler gets
+    // called.
     if (failures.length > 0) throw failures[0];
   }
 

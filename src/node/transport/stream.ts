@@ -1,16 +1,17 @@
 /**
- * One stream of a connection. Written bytes are passed to the carrier at once, and a bounded buffer holds
- * those that it cannot take yet. When the reader pauses, flow control stops the peer.
+ * One stream of a connection. Written bytes are passed to the carrier (QUIC or TCP) at once. If the carrier
+ * cannot take them all, the rest waits in a bounded buffer. When the reader pauses, flow control stops the
+ * peer.
  */
 import { closeCodes } from '../protocol/index.ts';
 import type { Stream, StreamHandler } from './types.ts';
 import { StreamBroken, type StreamWire, unidirectionalBit } from './wire.ts';
 
-/** What a stream needs of its connection. */
+/** The functions through which a stream uses the connection that it belongs to. */
 export interface StreamOwner {
-  /** Returns the connection's wire, or null once the connection has ended. */
+  /** Returns the QUIC or TCP implementation of the streams, or null once the connection has ended. */
   wire(): StreamWire | null;
-  /** False when data of the peer is to be ignored. */
+  /** Returns false if the connection ignores all further data from the peer. */
   reading(): boolean;
   /**
    * Asks the connection to call `read` and `flush` in this turn of the event loop, to deliver data or to
@@ -18,19 +19,23 @@ export interface StreamOwner {
    */
   wake(): void;
   /**
-   * The connection sends its packets before the call returns, or at the end of this turn of the event loop.
+   * Asks the connection to send its waiting packets, either before this call returns (`now`) or at the end of
+   * this turn of the event loop (`this-turn`).
    */
   sendPackets(when: 'now' | 'this-turn'): void;
   /**
-   * Removes a stream whose reading and writing have both ended. `broken` means that the wire may still report
-   * events for it.
+   * Removes a stream whose reading and writing have both ended. `broken` means that the stream was aborted,
+   * so QUIC or TCP may still report events for it.
    */
   forget(stream: CarriedStream, broken: boolean): void;
   readonly bufferedBytesMax: number;
 }
 
 const nothing = new Uint8Array(0);
-/** Sent pieces are removed from the front of the queue's array in batches of at most this many. */
+/**
+ * A piece that has been sent stays in the queue's array for a while. Such pieces are removed together, when
+ * this many have accumulated or the queue is empty.
+ */
 const takenPiecesMax = 256;
 
 export class CarriedStream implements Stream {
@@ -48,7 +53,10 @@ export class CarriedStream implements Stream {
   #endPending = false;
   #writeOpen: boolean;
   #finSent: boolean;
-  /** True once a byte was sent. QUIC creates the stream with its first byte. */
+  /**
+   * Whether the stream exists in QUIC or TCP yet. A stream that we open is created there only when its first
+   * byte is sent.
+   */
   #primed: boolean;
   #queue: Uint8Array[] = [];
   #queueHead = 0;
@@ -140,7 +148,10 @@ export class CarriedStream implements Stream {
   }
 
   // t[impl flow.paused-reader]
-  /** Called by the connection: delivers what has arrived, as far as the reader wants it. */
+  /**
+   * Passes received data to the stream's handler, until there is no more or the handler pauses. Called by the
+   * connection.
+   */
   read(wire: StreamWire, scratch: Uint8Array): void {
     if (this.#broken !== null) {
       this.abort(this.#broken);
@@ -166,8 +177,8 @@ export class CarriedStream implements Stream {
   }
 
   /**
-   * Called each time the connection does its pending work. Hands queued bytes to the wire, and notices when
-   * the peer has stopped reading the stream.
+   * Passes queued bytes on to QUIC or TCP, and checks whether the peer has stopped reading the stream. The
+   * connection calls this each time that it does its pending work.
    */
   flush(wire: StreamWire): void {
     if (this.#broken !== null) {
@@ -189,7 +200,9 @@ export class CarriedStream implements Stream {
     }
   }
 
-  /** Ends a stream that broke off or whose connection has ended, and tells its handler. */
+  /**
+   * Aborts the stream and tells its handler. Called when the stream has failed, or its connection has ended.
+   */
   abort(reason: string): void {
     if (this.#over) return;
     this.#broken = reason;
@@ -259,8 +272,8 @@ export class CarriedStream implements Stream {
   }
 
   /**
-   * Notes that the stream is broken. The handler is told later, in the next `read` or `flush`, so that it is
-   * never called from inside one of its own calls to the stream.
+   * Records that the stream is broken. The handler is told later, in the next `read` or `flush`. Otherwise it
+   * could be called back while it is itself calling the stream, for example in `write`.
    */
   #break(error: unknown): void {
     if (!(error instanceof StreamBroken)) throw error;

@@ -19,7 +19,7 @@ export interface CountedTimers extends TransportTimers {
   active(): number;
 }
 
-/** Wraps timers so that an endpoint can say how many it holds. */
+/** Wraps `timers` to count how many are running, for the endpoint's statistics. */
 export function countTimers(timers: TransportTimers): CountedTimers {
   const active = new Set<unknown>();
   return {

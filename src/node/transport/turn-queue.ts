@@ -1,6 +1,7 @@
 /**
- * Schedules the work of connections: reading, writing, sending and timers. Full packets that arrive together
- * are answered together, and written data leaves in the same turn of the event loop.
+ * Schedules the calls of `attend`, in which a connection reads, sends and sets its timer. The scheduling has
+ * two goals. A burst of full packets should be acknowledged together, and written data should be sent in the
+ * same turn of the event loop.
  */
 
 interface Attended {
@@ -19,8 +20,8 @@ export class TurnQueue<Item extends Attended> {
   // t[impl flow.lone-datagram]
   /**
    * Calls the item's `attend` synchronously, unless datagrams that arrived earlier are still waiting to be
-   * handled. In that case the item queues behind them, so that the announcement of a payload is not handled
-   * before the payload itself.
+   * handled. In that case the item is queued behind them. This keeps the order of arrival, so that an
+   * announcement of a payload is not handled before the payload itself.
    */
   atOnce(item: Item): void {
     if (this.#afterReads.size > 0) this.afterReads(item);

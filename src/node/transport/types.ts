@@ -1,6 +1,7 @@
 /**
- * The public interface of the shared endpoint: register a protocol to accept connections, or dial one. The
- * transport is independent of gossip and operators. Callbacks never run inside the call that registers them.
+ * The public interface of the endpoint that all protocols share. A program can register a protocol to accept
+ * connections for it, or dial another node. The transport knows nothing about gossip or operators. A callback
+ * never runs inside the call that registers it.
  */
 import type { DialFailure, LinkClosed, TrustVerdict } from '../ports/transport.ts';
 
@@ -8,17 +9,17 @@ import type { DialFailure, LinkClosed, TrustVerdict } from '../ports/transport.t
 export type CarrierName = 'quic' | 'tcp';
 
 /**
- * What a protocol registers with the endpoint: its name, its own trust set, and the handler of trusted
+ * Describes a protocol to the endpoint: its ALPN name, which peers it trusts, and the handler for their
  * connections.
  */
 export interface ProtocolRegistration {
   readonly alpn: string;
   /**
-   * Decides whether a peer is trusted. Called after every handshake, before any application byte is read, and
-   * again at every `recheck`.
+   * Decides whether a peer is trusted. For an inbound connection, it is called after the handshake, before
+   * any application byte is read. At every `recheck`, it is called for all connections of the protocol.
    */
   trust(fingerprint: string, address?: string): TrustVerdict;
-  /** Takes an inbound connection that has passed the trust gate. */
+  /** Called with each inbound connection whose peer is trusted. */
   accept(connection: Connection): void;
   /**
    * The largest number of inbound connections of this protocol. A further one is closed with `busy`. Each
@@ -32,7 +33,7 @@ export interface ProtocolRegistration {
    * with `busy`, or replaces one that has fallen silent.
    */
   readonly connectionsPerFingerprintMax?: number;
-  /** Bidirectional streams a peer may have open at once. */
+  /** How many bidirectional streams a peer may have open at once. */
   readonly streamsPerConnectionMax: number;
 }
 
@@ -44,7 +45,7 @@ export interface Registration {
 
 export interface DialTarget {
   readonly alpn: string;
-  /** `ip:port`, `[ip]:port`, or `name:port`, which is looked up. */
+  /** The address to dial: `ip:port`, `[ip]:port` or `name:port`. A host name is resolved for each dial. */
   readonly address: string;
   /**
    * The fingerprint that the peer must have. With null any key may answer, so send nothing that a stranger
@@ -80,46 +81,46 @@ export interface Connection {
    * that follow a lost one.
    */
   readonly heldBytes: number;
-  /** Opens a stream of ours; null when the peer's stream limit is reached or the connection is ending. */
+  /** Opens a new stream. Returns null if the peer allows no more streams, or the connection is closing. */
   openStream(kind: 'bidirectional' | 'unidirectional'): Stream | null;
   /**
-   * Sets the handler of the streams that the peer opens. Streams that were opened earlier are delivered
-   * first. Call it only once.
+   * Sets the handler for the streams that the peer opens. If the peer has already opened some, the handler
+   * gets those first. Call this only once.
    */
   onStream(handler: (stream: Stream) => void): void;
   /**
-   * Calls the handler once, after all other events. If the connection is already closed, the handler is
-   * called in a microtask.
+   * Sets a handler that is called once when the connection has closed, after all its other events. If the
+   * connection is already closed, the handler is called in a microtask.
    */
   onClosed(handler: (end: LinkClosed) => void): void;
   /**
-   * Calls the handler once, when QUIC has received `bytesMax` bytes. Bytes that never reach a stream count
-   * too, because quiche keeps some of them for as long as the connection lasts. The handler is never called
-   * over TCP. Set it only once.
+   * Calls the handler once, when the connection has received `bytesMax` bytes over QUIC, so that the caller
+   * can replace it. Bytes that never reach a stream count too, because the QUIC library keeps some of them in
+   * memory for as long as the connection lasts. The handler is never called over TCP. Set it only once.
    */
   onWorn(bytesMax: number, handler: () => void): void;
   /** Over QUIC, the next datagram is sent a second time unless the peer acknowledges it within 25 ms. */
   repeatNextDatagram(): void;
-  /** Flushes what is queued (for at most a second), then closes with code and reason. Idempotent. */
+  /** Waits up to a second for queued data to reach the peer, and then closes the connection. Idempotent. */
   close(code: number, reason: string): void;
 }
 
 export interface StreamHandler {
   /**
-   * Delivers bytes that have arrived, which the handler may keep. Return false to stop reading until
-   * `resume()`.
+   * Called with the bytes that have arrived, which the handler may keep. Return false to pause reading until
+   * `resume()` is called.
    */
   // biome-ignore lint/suspicious/noConfusingVoidType: most readers want everything and return nothing
   data(bytes: Uint8Array): boolean | void;
-  /** The peer finished its side: no more data. */
+  /** Called when the peer has ended its side of the stream. No more data will arrive. */
   end(): void;
   /** Called when the send buffer has room again after `write` refused bytes. */
   drain?(): void;
-  /** The send buffer is empty again. */
+  /** Called when the send buffer has become empty again. */
   emptied?(): void;
   /**
-   * The stream was reset by the peer, or its connection closed. Called at most once, and only for an
-   * interrupted stream.
+   * Called if the stream is interrupted, because the peer reset it or the connection closed. It is called at
+   * most once, and never for a stream that ended normally.
    */
   aborted(reason: string): void;
 }
@@ -127,25 +128,26 @@ export interface StreamHandler {
 export interface Stream {
   readonly id: number;
   readonly kind: 'bidirectional' | 'unidirectional';
-  /** Starts delivery. Call once. */
+  /** Starts to deliver the stream's data and events to `handler`. Call this only once. */
   open(handler: StreamHandler): void;
   /**
-   * Queues all of the bytes, or none. Returns false if more than `streamBufferedBytesMax` would wait. In that
-   * case, try again at `drain`.
+   * Queues all of the bytes, or none of them. Returns false if the send buffer would grow beyond
+   * `streamBufferedBytesMax`. In that case, try again when the handler's `drain` is called.
    */
   write(bytes: Uint8Array): boolean;
   /**
-   * Like `write`, but the packets leave before the call returns, and not at the end of the turn. Use it when
-   * slow work may follow. `bufferedBytesMax` replaces the stream's limit.
+   * Like `write`, but sends the packets before the call returns, instead of at the end of this turn of the
+   * event loop. Use it when slow work may follow. If `bufferedBytesMax` is given, it replaces the usual limit
+   * of the send buffer.
    */
   writeNow(bytes: Uint8Array, bufferedBytesMax?: number): boolean;
-  /** Closes our side after the queued data. Idempotent. */
+  /** Ends our side of the stream once the queued data has been sent. Idempotent. */
   end(): void;
-  /** Reads again after `data` returned false. */
+  /** Resumes reading after the handler's `data` has paused it by returning false. */
   resume(): void;
-  /** Drops both sides at once with an application error code. */
+  /** Aborts the stream in both directions at once, with an application error code. */
   reset(code: number): void;
-  /** Bytes queued and not yet taken by the connection. */
+  /** The number of bytes in the send buffer, which the connection has not taken yet. */
   readonly bufferedBytes: number;
 }
 
@@ -159,38 +161,41 @@ export interface EndpointStats {
   readonly refused: { readonly [reason: string]: number };
 }
 
-/** A carrier that an endpoint cannot use at one of its addresses, with the reason. */
+/** Says that an endpoint cannot use QUIC or TCP, either at all or at one of its addresses, and why. */
 export interface MissingCarrier {
   readonly carrier: CarrierName;
   /**
-   * `unavailable`: this machine cannot load it; `port_taken`: another program has the port, at that address
-   * only.
+   * `unavailable` means that this machine cannot load the carrier. `port_taken` means that another program
+   * uses the port, which affects only one listening address.
    */
   readonly kind: 'unavailable' | 'port_taken';
   /** The reason, and what the operator can do about it. */
   readonly detail: string;
 }
 
-/** An address whose path drops long packets, or seems to. */
+/** An address whose network path drops long packets. Unless `isCertain` is true, that is only suspected. */
 export interface NarrowPath {
   readonly address: string;
   readonly isCertain: boolean;
 }
 
 export interface Endpoint {
-  /** Bound addresses with real ports, in the order given. */
+  /**
+   * The addresses that the endpoint listens on, in the configured order. Port 0 has been replaced by the port
+   * that the system assigned.
+   */
   readonly listening: readonly string[];
   readonly fingerprint: string;
   /** The carriers that the endpoint wanted but cannot use. A carrier that was switched off is not listed. */
   readonly missing: readonly MissingCarrier[];
   /** The addresses whose path drops long packets, according to the dials of the last day. */
   readonly narrowPaths?: readonly NarrowPath[];
-  /** The HTTP proxy of dials over TCP. */
+  /** The HTTP proxy through which all TCP dials go, if there is one. */
   readonly proxy?: string | undefined;
   /**
-   * For an endpoint with a single listen address, switches between listening on loopback and listening on all
-   * interfaces. The port and the open connections stay. If the move fails, it throws `ListenError` and
-   * listens at the old address again.
+   * Switches between listening on loopback only and listening on all interfaces. The endpoint must have
+   * exactly one listening address. It keeps its port, and its connections stay open. If the switch fails, the
+   * endpoint listens at the old address again, and throws `ListenError`.
    */
   moveTo(host: '0.0.0.0' | '[::]' | '127.0.0.1'): Promise<void>;
   register(protocol: ProtocolRegistration): Registration;
@@ -199,12 +204,12 @@ export interface Endpoint {
    * the handler's methods is called, once.
    */
   dial(target: DialTarget, handler: EndpointDialHandler): () => void;
-  /** The carrier of an open connection; null for an unknown id. */
+  /** Returns whether an open connection uses QUIC or TCP, or null if the id is unknown. */
   carrierOf(connectionId: string): CarrierName | null;
   stats(): EndpointStats;
   /**
-   * Tells every peer `shutting_down`, waits for the packets to leave (at most two seconds), frees the
-   * sockets. Idempotent.
+   * Closes every connection with the code `shutting_down`, waits up to two seconds for the packets to be
+   * sent, and closes the sockets. Idempotent.
    */
   close(): Promise<void>;
 }

@@ -1,13 +1,17 @@
 /**
- * The interface between a connection and its carrier: streams, close codes and keep-alives. QUIC provides
- * them directly, TCP by frames inside TLS. `CarriedConnection` behaves the same on both.
+ * A `Wire` is the part of a connection that differs between QUIC and TCP. It provides streams, close codes
+ * and keep-alives. QUIC has these built in, and over TCP they are implemented with frames inside TLS.
+ * `CarriedConnection` uses only this interface, so it behaves the same over both.
  */
 import type { LinkClosed } from '../ports/transport.ts';
 import type { Result } from '../protocol/types.ts';
 import type { CarrierName } from './types.ts';
 
 export interface WireEvents {
-  /** Reports a sign of life from the peer. `wearBytes` is added to the count for `Connection.onWorn`. */
+  /**
+   * Reports that something has arrived from the peer. `wearBytes` is added to the received bytes that
+   * `Connection.onWorn` counts.
+   */
   heard(wearBytes?: number): void;
   /**
    * Reports that the connection has work to do. `now` schedules the work before the event loop continues, and
@@ -15,8 +19,9 @@ export interface WireEvents {
    */
   changed(when: 'now' | 'after-reads'): void;
   /**
-   * Reports that a single short packet brought data. Call this only from the socket's handler, because it may
-   * call the connection's `attend` synchronously, which is not re-entrant.
+   * Reports that a single short packet has brought data, which should be handled immediately. This may call
+   * the connection's `attend` synchronously, and `attend` is not re-entrant. So call this only from the
+   * socket's event handler.
    */
   messageArrived(): void;
 }
@@ -43,8 +48,9 @@ export const serverBit = 1;
 export const unidirectionalBit = 2;
 
 /**
- * The streams of a carrier. They have the ids of QUIC (RFC 9000, section 2.1): the lowest bit is set if the
- * server opened the stream, and the next bit if the stream is unidirectional.
+ * The streams of a connection, as QUIC or TCP implements them. Both use QUIC's stream ids (RFC 9000, section
+ * 2.1). The lowest bit of an id is set if the server opened the stream, and the next bit is set if the stream
+ * is unidirectional.
  */
 export interface StreamWire {
   /** Whether any stream has unread data. */
@@ -53,13 +59,13 @@ export interface StreamWire {
   /** The ids of the streams that have unread data. */
   readable(): Iterable<number>;
   /**
-   * Reads received data into `into`. Returns the number of bytes and whether the stream ends with them; null
-   * without data. Throws `StreamBroken`.
+   * Reads received data into `into`. Returns the number of bytes read and whether they are the stream's last,
+   * or null if there is no data. Throws `StreamBroken`.
    */
   receive(id: number, into: Uint8Array): readonly [bytes: number, fin: boolean] | null;
   /**
-   * Sends as many bytes as fit, and the end of the stream only with the last byte. Returns null when none
-   * fit. Throws `StreamBroken`.
+   * Sends as many of the bytes as there is room for, and returns their number, or null if there is no room.
+   * `fin` ends the stream, but only if all of the bytes were sent. Throws `StreamBroken`.
    */
   send(id: number, bytes: Uint8Array, fin: boolean): number | null;
   /** Throws `StreamBroken` when the peer does not read the stream any more. */
@@ -80,17 +86,18 @@ export interface Wire {
   /** The bytes that were received but not yet delivered, as in `Connection.heldBytes`. */
   readonly heldBytes: number;
   /**
-   * Explains why a dial has had no answer, if the cause lies on the way to the peer, as with a silent proxy.
+   * The error text for a dial that times out, if the cause is known to be somewhere before the peer. For
+   * example, the proxy may not have answered.
    */
   readonly silence?: string | null;
   /**
-   * True when the peer answers short packets, but long ones do not reach it. TCP does not have this field,
-   * because its idle time-out ends such a connection.
+   * True when the peer answers short packets, but long ones do not reach it. Only QUIC has this field. Over
+   * TCP, such a connection falls silent, and the idle time-out ends it.
    */
   readonly dropsLongPackets?: boolean;
-  /** Called once, by the connection. No event is delivered before this call. */
+  /** Starts the delivery of events to `events`. The connection calls this once. */
   start(events: WireEvents): void;
-  /** The trust gate accepted the peer, so its data may be read. */
+  /** Called when the peer has been accepted as trusted, so that its data may now be read. */
   admitted(): void;
   /**
    * Lets the carrier do its housekeeping. Called by each `attend` of the connection, after the streams were
@@ -99,22 +106,28 @@ export interface Wire {
   tidy(): void;
   /** Returns the peer's protocol and key, or null until the handshake is done. */
   peer(): WirePeer | null;
-  /** Hands the packets that are ready to the socket. Returns true when more are waiting for another turn. */
+  /**
+   * Hands the packets that are ready to the socket. Returns true if some are left over for the next turn of
+   * the event loop.
+   */
   pump(handshaking: boolean): boolean;
   /** Whether the peer has received all sent data, as far as the carrier knows. */
   isDelivered(): boolean;
   /** Sends the close message. Nothing is sent after it. */
   close(code: number, reason: Uint8Array): void;
-  /** `ending`: only the close message may have to be repeated. `over`: the connection has ended. */
+  /**
+   * Returns the state of the connection. `ending` means that it is closed, but our close message may still
+   * have to be repeated. `over` means that it has ended completely.
+   */
   state(): 'alive' | 'ending' | 'over';
   /** Why the connection closed, when this side did not close it. */
   end(): LinkClosed;
-  /** Milliseconds until `timeoutOver` has to be called; null for never. */
+  /** The milliseconds until the connection has to call `timeoutOver`, or null if no time-out is pending. */
   timeoutMs(): number | null;
   timeoutOver(): void;
   /**
-   * Keeps the next datagram. The returned function sends it again if data is still unacknowledged. Only QUIC
-   * has this method.
+   * Saves a copy of the next outgoing datagram. Returns a function that sends the copy if some data is still
+   * unacknowledged by then. Only QUIC has this method.
    */
   keepNextDatagram?(): () => void;
   /** Sends a keep-alive, which the peer has to answer. */

@@ -62,8 +62,9 @@ function fromIpv4(octets: readonly number[] | null, port: number, text?: string)
 }
 
 /**
- * Lets `URL` normalise the address, because it writes the form of RFC 5952: lowercase, no leading zeros, and
- * `::` for the first longest run of two or more zero groups.
+ * Parses an IPv6 address. `URL` is used to normalise it, because `URL` writes the canonical form of RFC 5952:
+ * lowercase, no leading zeros, and the longest run of two or more zero groups (the first, if there is a tie)
+ * shortened to `::`.
  */
 function fromIpv6(text: string, port: number): Address | null {
   let ip: string;
@@ -79,7 +80,7 @@ function fromIpv6(text: string, port: number): Address | null {
   return fromIpv4(octets, port);
 }
 
-/** `ip` must be in its canonical form, because the patterns match no other. */
+/** Classifies an IPv6 address. `ip` must be in canonical form, because the patterns match only that form. */
 function ipv6Kind(ip: string): AddressKind {
   if (ip === '::') return 'unspecified';
   if (ip === '::1') return 'loopback';

@@ -1,12 +1,13 @@
 /**
- * The back-off after failed dials, and the time between two rounds of dialling. Both have jitter, so that
- * nodes do not dial at the same moments.
+ * Computes two delays: the back-off after failed dials, and the time between two rounds of dialling. In each
+ * round, a node checks whether it should open or close links. Both delays have jitter, so that nodes do not
+ * all dial at the same moment.
  */
 import { backOffMs } from '../back-off.ts';
 import { type Drawn, jitter, nextFloat, type RandomState } from '../crypto/random.ts';
 
 export interface DialTimings {
-  /** Mean time between two rounds. */
+  /** The mean time between two rounds of dialling. */
   readonly roundMs: number;
   /** The longest back-off after the first failure. */
   readonly restBaseMs: number;
@@ -14,13 +15,13 @@ export interface DialTimings {
   readonly restMaxMs: number;
 }
 
-/** Share of a round's length by which it may be shorter or longer. */
+/** The time between two rounds of dialling varies at random by up to this fraction. */
 const roundJitter = 0.2;
 
 // g[impl dial.back-off]
 /**
- * Draws the back-off after `failures` failed dials in a row (1 or more). Its upper limit doubles with each
- * failure, up to `restMaxMs`, and the result lies between half of that limit and all of it.
+ * Returns a random back-off after `failures` failed dials in a row (1 or more). The upper limit doubles with
+ * each failure, up to `restMaxMs`. The result is between 50% and 100% of that limit.
  */
 export function restDelay(failures: number, timings: DialTimings, random: RandomState): Drawn<number> {
   const longest = backOffMs(timings.restBaseMs, Math.max(failures, 1) - 1, timings.restMaxMs);
@@ -29,7 +30,7 @@ export function restDelay(failures: number, timings: DialTimings, random: Random
 }
 
 // g[impl dial.round]
-/** Draws the time until the next round of dialling: the mean time, with a random jitter of up to a fifth. */
+/** Returns the time until the next round of dialling, which is `roundMs` with up to 20% of jitter. */
 export function roundDelay(timings: DialTimings, random: RandomState): Drawn<number> {
   return jitter(timings.roundMs, roundJitter, random);
 }

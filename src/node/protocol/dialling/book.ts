@@ -1,10 +1,11 @@
 /**
- * The address book, which holds what a node knows about how to reach each member. Its rows are plain JSON,
- * and are never changed in place.
+ * The address book, which holds what a node knows about how to reach each member. It has one row per member.
+ * The rows are plain JSON, and are never changed in place.
  *
- * The addresses of a row are in the order in which they are dialled. Configured addresses come first. Next
- * are proven ones, at which a handshake has shown the member's key, with the latest first. Last are hints,
- * which are unverified addresses from peers, with the newest first.
+ * A row lists its addresses in the order in which they are dialled:
+ * 1. Configured addresses.
+ * 2. Proven addresses, at which a handshake has shown the member's key. The latest comes first.
+ * 3. Hints, which are unverified addresses that peers have sent. The newest comes first.
  */
 
 import { namesPerPeerMax } from '../limits.ts';
@@ -24,24 +25,24 @@ type AddressSource = 'configured' | 'verified' | 'hint';
 /**
  * What is known about whether an address can be dialled.
  * - `dialled`: this node has dialled the address, and reached the member.
- * - `marked`: a peer says that another node has done so.
- * - `source`: the address is known only because an inbound link came from it. It may be a temporary mapping
- *   of a NAT, which accepts no new connections.
+ * - `marked`: a peer says that some node has dialled the address, and reached the member.
+ * - `source`: the address is known only because an inbound link came from it. It may be a temporary NAT
+ *   mapping, which accepts no new connections.
  */
 type AddressReach = 'dialled' | 'marked' | 'source';
 
 export interface KnownAddress {
   /**
-   * The address in canonical form, `ip:port` or `[ip]:port`. An address that is configured, or that the peer
-   * advertises, may also be `name:port`.
+   * The address in canonical form, `ip:port` or `[ip]:port`. It may also be `name:port` if it was configured,
+   * or if the member advertises that name for itself.
    */
   readonly address: string;
   readonly source: AddressSource;
   /** True once a handshake at this address has shown the member's fingerprint. */
   readonly proven: boolean;
   /**
-   * If the address is a hint, the peer that sent it. Null if that peer is unknown, or if the address is no
-   * hint.
+   * For an unverified address from a peer (a hint), the fingerprint of the peer that sent it. Null for all
+   * other addresses, and if the sender is unknown.
    */
   readonly from: string | null;
   /** Absent if nothing is known about whether the address can be dialled. */
@@ -64,31 +65,31 @@ export interface BookRow {
   /** How many dials in a row have failed to give a link. */
   readonly failures: number;
   /**
-   * How many links to this member in a row have not lasted for one round of dialling. The current link counts
-   * too, until it has lasted that long.
+   * The number of consecutive short-lived links to this member. Each new link adds one. The count is reset
+   * when a link is still open at the start of a round of dialling.
    */
   readonly unsteady: number;
-  /** The last error, printable, as operators see it. */
+  /** The last error with this member, as printable text for operators. */
   readonly lastError: string | null;
   /**
-   * The running dial is a trade: the node has enough links, and will close another link if this dial
-   * succeeds.
+   * True if the running dial is meant to replace a link (a trade). The node already has enough links, and
+   * will close another one if this dial succeeds.
    */
   readonly trading: boolean;
   /** The direction of the newest open link to this member, or null if there is no link. */
   readonly direction: 'inbound' | 'outbound' | null;
   /** How many links a linked peer says it has, or null until it has said so. */
   readonly links: number | null;
-  /** The member is on a metered line. */
+  /** True if the member's internet connection is metered, so that its traffic should be kept low. */
   readonly metered: boolean;
   /**
-   * Since the last dial to this member, a peer has sent a new address for it, or has said that one of its
-   * addresses can be dialled.
+   * True if there is a new reason to dial this member. Since the last dial, a peer has sent a new address for
+   * it, or has said that one of its addresses can be dialled.
    */
   readonly isFresh: boolean;
   /**
-   * Since the link opened, this node has tested with a new connection (a probe) whether the peer can be
-   * dialled.
+   * True if this node has already tested whether the peer can be dialled, since the current link opened. The
+   * test (a probe) is a separate, new connection.
    */
   readonly isProbed: boolean;
 }
@@ -120,7 +121,10 @@ export const emptyRow: BookRow = {
   isProbed: false,
 };
 
-/** Builds the book from stored and configured rows. Rows of non-members and invalid addresses are dropped. */
+/**
+ * Builds the address book from stored and configured rows. It drops invalid addresses, and the rows of nodes
+ * that are not members.
+ */
 export function bookFromRows(rows: readonly SavedRow[], isMember: (fingerprint: string) => boolean): Book {
   const book: Record<string, BookRow> = {};
   for (const row of rows) {
@@ -154,8 +158,8 @@ export function changeRow(book: Book, fingerprint: string, changes: Partial<Book
 
 // g[impl hint.proven]
 /**
- * Records that a handshake at `address` has shown the right fingerprint, and moves the address to the front
- * of the proven ones.
+ * Records that a handshake at `address` has shown the member's fingerprint. The address becomes the first of
+ * the member's proven addresses.
  */
 export function proveAddress(
   known: readonly KnownAddress[],
@@ -163,8 +167,8 @@ export function proveAddress(
   direction?: 'inbound' | 'outbound' | 'probe',
 ): readonly KnownAddress[] {
   const canonical = normaliseAddress(address);
-  // The address is a host name, as happens behind a proxy, where the node never learns the IP address. So
-  // mark the name itself as successfully dialled.
+  // The address is a host name and not an IP address. That happens behind a proxy, where the node never
+  // learns which IP address it reached. So mark the name itself as successfully dialled.
   if (canonical === null)
     return direction === 'outbound' && known.some((named) => named.address === address)
       ? known.map((named) => (named.address === address ? withReach(named, 'dialled') : named))
@@ -182,10 +186,10 @@ export function proveAddress(
 /**
  * Returns an address's `reach` after a successful handshake there.
  *
- * If the address is known only as the source of an inbound link, a successful dial proves little. It may have
- * passed through the NAT mapping that the earlier link opened, which other dials cannot use. A successful
- * probe does prove that the address can be dialled, because a probe comes from a new port, which no such
- * mapping lets in.
+ * If the address is known only as the source of an inbound link, a successful dial proves little. The dial
+ * may have passed through the NAT mapping that the earlier link opened, which other nodes cannot use. A probe
+ * is a test connection from a new local port, so it cannot pass through that mapping. Its success does prove
+ * that the address can be dialled.
  */
 function reachAfter(
   earlier: KnownAddress | undefined,
@@ -198,9 +202,12 @@ function reachAfter(
 
 // g[impl hint.marks]
 /**
- * Updates the `reach` of a member's known addresses from a hint that a peer has sent. If the member itself
- * lists an address as its own, that address is not a NAT mapping. If it omits an address at which it was
- * seen, that address may be one. Returns `known` itself if nothing changes.
+ * Updates the `reach` of a member's known addresses, after a peer has sent a list of that member's addresses.
+ * - If the peer says that the member can be dialled, the listed addresses become `marked`.
+ * - If the list comes from the member itself, the listed addresses are its own, and not NAT mappings.
+ * - If the member's own list omits an address at which it was seen, that address may be a NAT mapping.
+ *
+ * Returns the same array `known` if nothing changes.
  */
 export function markAddresses(
   known: readonly KnownAddress[],
@@ -227,7 +234,7 @@ export function hasReach(row: Pick<SavedRow, 'addresses'> | undefined, reach: Ad
   return row?.addresses.some((known) => known.reach === reach) === true;
 }
 
-/** Whether a dial has reached the member, either from this node or, according to a hint, from another. */
+/** Whether the member has answered a dial from this node, or a peer says that it has answered one. */
 export function hasAnswered(row: Pick<SavedRow, 'addresses'> | undefined): boolean {
   return hasReach(row, 'dialled') || hasReach(row, 'marked');
 }
@@ -244,8 +251,8 @@ export function isMarkShared(row: Pick<BookRow, 'addresses'> | undefined): boole
 }
 
 /**
- * Whether a dial to the member is likely to be answered. That is so if the member has answered a dial before,
- * if an operator gave its address, or if its link came from an address that no NAT had changed.
+ * Whether a dial to the member is likely to be answered. That is the case if the member has answered a dial
+ * before, if an operator gave its address, or if it has connected from an address that is not a NAT mapping.
  */
 export function mayAnswer(row: Pick<SavedRow, 'addresses'> | undefined): boolean {
   const isLikely = ({ source, reach }: SavedRow['addresses'][number]) =>
@@ -255,9 +262,9 @@ export function mayAnswer(row: Pick<SavedRow, 'addresses'> | undefined): boolean
 
 // g[impl hint.sources]
 /**
- * Adds addresses that a peer has sent for a member (hints), and leaves known addresses as they are. A row
- * holds at most four hints. Those that the member sends about itself can push out all others, but any other
- * sender may supply only two of the four.
+ * Adds unverified addresses (hints) that a peer has sent for a member. Addresses that are already known stay
+ * as they are. A member's row holds at most four hints. The member itself may fill all four places, but any
+ * other peer may fill only two.
  */
 export function addHints(
   known: readonly KnownAddress[],
@@ -277,8 +284,9 @@ export function addHints(
 }
 
 /**
- * When a row has too many hints and the last ones will be dropped, moves the host names to the front. An IP
- * address must not push out a hub's name, because only the name still finds the hub after it has moved.
+ * Moves the host names to the front if a row has too many unverified addresses (hints), because the last ones
+ * are about to be dropped. A hub's name must not be dropped in favour of an IP address. If the hub moves to
+ * another machine, only its name still leads to it.
  */
 function namesFirst(known: readonly KnownAddress[]): readonly KnownAddress[] {
   const hints = known.filter(({ source }) => source === 'hint');
@@ -300,9 +308,9 @@ export function forgetAddresses(
 }
 
 /**
- * Whether the node keeps an address even if dials to it fail or reach another node. It keeps an address that
- * has worked for this node or for a peer, and one that an operator gave. Every host name comes from an
- * operator.
+ * Whether an address is kept even if dials to it fail, or reach a different node. An address is kept if it
+ * has worked for this node or for a peer, or if an operator gave it. That includes all host names, because
+ * they always come from an operator.
  */
 export function isLasting(known: KnownAddress): boolean {
   return known.source !== 'hint' || known.reach === 'marked' || isNamed(known);
@@ -314,9 +322,9 @@ export function isNamed({ address }: Pick<KnownAddress, 'address'>): boolean {
 
 // g[impl dial.merge]
 /**
- * Adds addresses from an operator or an invite in front of the known ones, because the earlier addresses may
- * be dead. An address that is already proven keeps its entry, because a configured entry would no longer
- * count as proven after a restart.
+ * Adds addresses that an operator or an invite has given. They go in front of the known ones, which may be
+ * dead. An address that a handshake has already proven stays marked as `verified`. If it became `configured`,
+ * it would no longer count as proven after a restart.
  */
 export function addConfigured(
   known: readonly KnownAddress[],

@@ -1,7 +1,7 @@
 /**
- * Selects the addresses of members that a node sends to its peers. It sends its own addresses first. Of other
- * members it sends only addresses that it has proven by a handshake, or that the member itself has
- * advertised.
+ * Chooses which addresses a node sends to its peers. Its own addresses come first. For other members, it
+ * sends an address only if it has proven the address by a handshake, or if the member itself has advertised
+ * it.
  */
 
 import { type Drawn, type RandomState, shuffle } from '../crypto/random.ts';
@@ -19,22 +19,23 @@ interface PeersView {
     readonly fingerprint: string;
     readonly addresses: readonly string[];
     /**
-     * What the node says about itself: how many links it has, whether its line is metered, and whether it can
-     * be dialled.
+     * What the node tells its peers about itself: how many links it has, whether its internet connection is
+     * metered, and whether it can be dialled.
      */
     readonly says?: Pick<PeerEntry, 'links' | 'metered' | 'dialled'>;
   };
   readonly listensOnLoopback: boolean;
-  /** The present time as far as the dial loop knows it from its events, in RFC 3339 UTC. */
+  /** The current time in RFC 3339 UTC, taken from the latest event that the dial loop received. */
   readonly at: string;
   readonly random: RandomState;
 }
 
 // g[impl hint.tell]
 /**
- * Chooses at most 64 entries of 4 addresses each: this node, its linked peers, and then others at random, so
- * that different nodes name different members. Members that are known to answer dials come first and those
- * behind NAT last, because a hub has more peers than fit in the list.
+ * Chooses the entries of a `peers` message: at most 64 members, with up to 4 addresses each. This node comes
+ * first. A hub has more peers than fit, so members that are known to answer dials come next, and those behind
+ * NAT last. Within each of these groups, linked peers come first. The others are in random order, so that
+ * different nodes name different members.
  */
 export function choosePeers(view: PeersView): Drawn<readonly PeerEntry[]> {
   const { book, linked, own } = view;
@@ -50,7 +51,9 @@ export function choosePeers(view: PeersView): Drawn<readonly PeerEntry[]> {
   return [peerEntriesOf(view, [own.fingerprint, ...ordered]), random];
 }
 
-/** The address entries of these members, in order, as many as fit one `peers` message. */
+/**
+ * Builds the address entries for these members in the given order, and stops when a `peers` message is full.
+ */
 export function peerEntriesOf(view: PeersView, fingerprints: readonly string[]): readonly PeerEntry[] {
   const entries: PeerEntry[] = [];
   for (const fingerprint of fingerprints) {
@@ -63,8 +66,8 @@ export function peerEntriesOf(view: PeersView, fingerprints: readonly string[]):
 
 // g[impl hint.metered]
 /**
- * Reduces a list of address entries to those that are worth sending over a metered line: the sender's own
- * entry, and those of members that can be dialled.
+ * Shortens a list of address entries for a metered connection. It keeps only the sender's own entry, and the
+ * entries of members that can be dialled.
  */
 export function entriesForMetered(entries: readonly PeerEntry[], sender: string): readonly PeerEntry[] {
   return entries.filter(({ fingerprint, dialled }) => dialled === true || fingerprint === sender);
@@ -100,9 +103,9 @@ function entryOf(
 
 // g[impl hint.no-mappings]
 /**
- * Returns a member's proven addresses, except those that may be NAT mappings. If those were shared, two
- * members behind NAT could link through each other's mapping, and each would mistake the other for a hub that
- * any node can dial.
+ * Returns the addresses at which a handshake has shown the member's key, except those that may be NAT
+ * mappings. If such mappings were passed on, two members behind NAT could link through them. Each would then
+ * mistake the other for a hub that any node can dial.
  */
 function provenAddresses(row: BookRow | undefined): readonly string[] {
   return (
@@ -112,9 +115,9 @@ function provenAddresses(row: BookRow | undefined): readonly string[] {
 }
 
 /**
- * Returns the unproven addresses that the peer advertises for itself. They are worth passing on: this node
- * cannot prove an address of an IP version that it lacks, but that address may be the only one that other
- * nodes can dial.
+ * Returns the addresses that a peer advertises for itself, and that this node has not verified. They are
+ * still worth passing on. For example, a node without IPv6 can never verify the peer's IPv6 address, although
+ * that may be the only address that other nodes can dial.
  */
 function ownWordOf(fingerprint: string, row: BookRow | undefined): readonly string[] {
   return (
@@ -129,8 +132,9 @@ function tellable(addresses: readonly string[], listensOnLoopback: boolean): rea
     const address = parseAddress(text);
     return address !== null && isAdvertisable(address, listensOnLoopback);
   });
-  // If there are both IPv4 and IPv6 addresses, include at least one of each. Otherwise the many addresses of
-  // container bridges could crowd out the only address that a site with just the other IP version can dial.
+  // If there are both IPv4 and IPv6 addresses, include at least one of each. For example, the many IPv4
+  // addresses of container bridges must not crowd out the only IPv6 address. A site that has only IPv6 could
+  // not dial the member then.
   const other = all.findIndex((text) => text.startsWith('[') !== all[0]?.startsWith('['));
   const last = Math.max(other, addressesPerPeerMax - 1);
   return all.filter((_, index) => index < addressesPerPeerMax - 1 || index === last);

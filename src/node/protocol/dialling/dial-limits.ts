@@ -13,60 +13,70 @@ export const linksMin = 6;
  */
 export const linksMax = 8;
 /**
- * The leader keeps more links than a member, because every payload starts there. Each of its links saves many
- * members a hop.
+ * The leader keeps more links than other members do, because it is the source of every payload. Each extra
+ * link shortens the payload's route to many members by one hop.
  */
 export const leaderLinksMin = 24;
 export const leaderLinksMax = 26;
-/** Each round of dialling closes one in this many of the surplus links, and at least one link. */
+/**
+ * A node with too many links closes them gradually. In each round of dialling, it divides the surplus by this
+ * number, rounds up, and closes that many links.
+ */
 export const surplusShare = 8;
 
 export const configuredPerPeerMax = 4;
 export const verifiedPerPeerMax = 8;
 /**
- * The most addresses that are kept for a peer only because inbound links came from them. They need a limit,
- * because a NAT may give each link another port.
+ * When a peer connects to this node, the link's source address is stored. At most this many such addresses
+ * are kept per peer, because a NAT may give each link a different port.
  */
 export const sourcesPerPeerMax = 2;
 export const hintsPerPeerMax = addressesPerPeerMax;
 /**
- * The most addresses for one peer that are kept from any single other member, so that one lying member cannot
- * fill the whole list of hints.
+ * A node keeps at most this many of the addresses that one peer has sent for another member. So a single
+ * lying peer cannot fill all the places for that member's unverified addresses.
  */
 export const hintsPerPeerFromOneMax = 2;
-/** How many hinted addresses a node examines from one sender between two rounds. This is one full message. */
+/**
+ * Between two rounds of dialling, a node examines at most this many of the addresses that one peer sends.
+ * That is as many as one full `peers` message holds.
+ */
 export const hintsPerSenderMax = peersEntriesMax * addressesPerPeerMax;
 /** The most addresses that one dial tries. */
 export const targetsMax = configuredPerPeerMax + verifiedPerPeerMax + hintsPerPeerMax;
 
 /**
- * Dials to unproven addresses are rate-limited by an allowance. Each round of dialling adds this many dials
- * to it.
+ * Dials to unverified addresses are rate-limited by a token bucket. Each round of dialling adds this many
+ * dials to the bucket.
  */
 export const unverifiedDialsPerRound = dialsMax * hintsPerPeerMax;
-/** The unused allowance for dials to unproven addresses adds up to at most this many. */
+/** The token bucket for dials to unverified addresses holds at most this many dials. */
 export const unverifiedDialsMax = 2 * unverifiedDialsPerRound;
 
 /** Longest error text in the address book. */
 export const lastErrorCharactersMax = 256;
 /**
- * In a grove that is too large for a full mesh, a node trades a link after this many rounds of dialling,
- * about hourly. It dials a random member, and then closes one of its other links. Each trade costs both nodes
- * a handshake.
+ * In a grove that is too large for a full mesh, a node replaces one of its links after this many rounds of
+ * dialling, about once an hour. It dials a random member, and then closes one of its other links. We call
+ * this a trade. Each trade costs both nodes a handshake.
  */
 export const roundsBetweenTrades = 120;
 /**
- * While a node may be cut off from the leader, it replaces one of its links after this many rounds of
- * dialling, which is about five minutes.
+ * A node that may be cut off from the leader replaces its links more often, to find a route to the leader. It
+ * replaces one after this many rounds of dialling, which is about five minutes.
  */
 export const roundsBetweenSearches = 10;
-/** After this many rounds without a report of the leader, about 15 minutes, the node counts as cut off. */
+/**
+ * A node counts as cut off from the leader after this many rounds of dialling without a report from the
+ * leader. That is about 15 minutes.
+ */
 export const roundsUntilCutOff = 30;
 
 /**
- * Failed dials are rate-limited by an allowance, which grows by one address after this many rounds of
- * dialling. Dialling an address that does not answer costs up to 15 KB, so this comes to 0.18 MB a day. That
- * is low enough to leave room for the days on which a node spends a saved allowance, or overdraws it.
+ * Failed dials are rate-limited by an allowance, which works like a token bucket. After this many rounds of
+ * dialling, the node may dial one more address that does not answer. Such a dial costs up to 15 KB, so the
+ * average is 0.18 MB a day. That leaves a margin for the days on which a node uses a saved-up allowance, or
+ * overdraws it.
  */
 export const roundsPerFailedDial = 240;
 export const failedDialsSavedMax = 5;
@@ -76,24 +86,26 @@ export const failedDialsSavedMax = 5;
  */
 export const failedDialsAdvanceMax = 3;
 /**
- * The allowance for failed dials is never overdrawn by more than this. Some dials are made regardless of the
- * allowance, such as those of a node without a link, and their failures beyond this limit are not counted.
+ * The allowance for failed dials never falls further below zero than this. It can fall below zero because
+ * some dials ignore it, such as those of a node that has no link. Once it is at this limit, further failures
+ * are not counted.
  */
 export const failedDialsDebtMax = 16;
 /**
- * A node without any link keeps redialling this many of the members that answered most recently. It reserves
- * one of its parallel dials for each of them.
+ * A node without any link keeps redialling a few members, those that answered its dials most recently. This
+ * is how many. For each of them, the node reserves one of the dials that it may run in parallel.
  */
 export const lastReachedMax = 2;
 /**
- * A member that lost its hub waits for a random time before it dials again. The longest wait is this many
- * milliseconds times the number of members, so that the hub gets 200 handshakes a second.
+ * A member that has lost its hub waits for a random time before it dials again, so that not all members
+ * redial at once. The longest wait is this many milliseconds times the number of members. That gives the hub
+ * about 200 handshakes a second.
  */
 export const spreadMsPerMember = 5;
 
 /**
- * After this many rounds of dialling, which is about five minutes, a node chooses its list of members'
- * addresses again and sends the whole list to its peers.
+ * A node sends its peers a fresh, complete list of members' addresses after this many rounds of dialling,
+ * which is about five minutes.
  */
 export const roundsBetweenAdvertisements = 10;
 

@@ -1,10 +1,10 @@
 /**
- * How a hub finds the other hubs.
+ * How a hub finds other members that can be dialled, and that can therefore be hubs too.
  *
- * A machine with a public address that joined by dialling out has never been dialled, so no member knows that
- * it can be. Members behind NAT are unlikely to find out, because they may make only a few failed dials, and
- * waste those on each other. A hub therefore probes such a peer with a new connection. If that works, the hub
- * tells its peers that the address can be dialled.
+ * Suppose that a machine with a public address joins by dialling out. No member has ever dialled it, so none
+ * knows that it is reachable. Members behind NAT are unlikely to find out, because they are allowed only a
+ * few failed dials, and waste those on each other. So a hub tests such a peer by opening a new connection to
+ * it (a probe). If that works, the hub tells its peers that the address can be dialled.
  */
 import { isPrivateAddress } from '../joining/behind-nat.ts';
 import { parseAddress } from './address.ts';
@@ -26,8 +26,8 @@ export function isBehindNat(row: Pick<SavedRow, 'addresses'> | undefined): boole
 }
 
 /**
- * Whether this node is a hub, which means that one of its linked peers is behind NAT. A peer that has just
- * linked has not named its addresses yet, and does not count.
+ * Whether this node is a hub, which means that at least one of its linked peers is behind NAT. A peer that
+ * has only just linked does not count, because it has not sent its own addresses yet.
  */
 export function isHub({ book, linked }: HubView<Pick<SavedRow, 'addresses'>>): boolean {
   return Object.keys(linked).some((fingerprint) => {
@@ -38,9 +38,9 @@ export function isHub({ book, linked }: HubView<Pick<SavedRow, 'addresses'>>): b
 
 // g[impl dial.find-hubs]
 /**
- * Chooses which of these linked peers a hub probes next, to test whether it can be dialled, and at which
- * address. Peers that advertise a usable address come first, and among them the one that linked most
- * recently.
+ * A hub tests whether its peers can be dialled by opening a new connection to them (a probe). This function
+ * chooses the next peer to probe from `among`, and the address to use. It prefers peers that advertise a
+ * usable address, and among those the peer that linked most recently.
  */
 export function nextProbe(view: HubView, among: readonly string[]): PeerTarget | null {
   const unprobed = among.flatMap((fingerprint) => {
@@ -61,9 +61,9 @@ export function nextProbe(view: HubView, among: readonly string[]): PeerTarget |
 }
 
 /**
- * Returns the address to probe among those that the member advertises as its own. That is the address that
- * its link comes from, if the member advertises it. Otherwise it is a public address, such as that of a
- * forwarded port.
+ * Chooses one of the member's advertised addresses for a test connection (a probe). If the member's link
+ * comes from one of these addresses, that one is chosen. Otherwise a public address is chosen, such as that
+ * of a forwarded port.
  */
 function ownAddressOf({ addresses }: BookRow, fingerprint: string): string | undefined {
   const direct = addresses.find(({ proven, reach }) => proven && reach !== 'source');
@@ -71,15 +71,15 @@ function ownAddressOf({ addresses }: BookRow, fingerprint: string): string | und
     ({ address, from }) =>
       from === fingerprint && !isPrivateAddress(address) && parseNamedAddress(address) === null,
   );
-  // Prefer an IPv4 address, because most machines behind NAT have a public IPv6 address that a firewall
-  // blocks.
+  // Prefer an IPv4 address. Most machines behind NAT also have a public IPv6 address, but a firewall blocks
+  // connections to it.
   return (direct ?? advertised.find(({ address }) => !address.startsWith('[')) ?? advertised[0])?.address;
 }
 
 /**
- * Returns the address that the member's link comes from, if its port is the one on which the member listens.
- * Such an address is worth probing, because the NAT may forward that port to the member, as is usual in a
- * cloud.
+ * Returns the source address of the member's link, if it has the same port number that the member listens on.
+ * Such an address is worth a test connection, because the NAT may forward that port to the member, as is
+ * usual in a cloud.
  */
 function forwardedSourceOf({ addresses }: BookRow): string | undefined {
   const portOf = (address: string) => parseAddress(address)?.port;

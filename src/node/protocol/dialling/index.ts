@@ -1,4 +1,4 @@
-/** The rules of dialling: the address book, hints, back-off, and which peers to dial next. */
+/** The rules of dialling: the address book, addresses from peers, back-off, and which peers to dial next. */
 
 export * from './back-off.ts';
 export * from './book.ts';

@@ -21,7 +21,7 @@ export interface HintContext {
   readonly listensOnLoopback: boolean;
   /** The address book. Most hints repeat an address that it already has, and those are skipped. */
   readonly book: Book;
-  /** Number of addresses that may still be accepted from this sender before the next round. */
+  /** How many more addresses from this sender may be examined before the next round of dialling. */
   readonly addressesLeft: number;
 }
 
@@ -41,8 +41,8 @@ export function judgeHints(entries: readonly PeerEntry[], hintContext: HintConte
   let looked = 0;
   let refused = Math.max(0, entries.length - peersEntriesMax);
   for (const entry of entries.slice(0, peersEntriesMax)) {
-    // Only members have a row in the address book, so a fingerprint with a row needs no search in the list of
-    // members.
+    // Skip entries that are not about another member. If the fingerprint has a row in the address book, there
+    // is no need to search the list of members, because only members have rows.
     const row = Object.hasOwn(book, entry.fingerprint) ? book[entry.fingerprint] : undefined;
     if (row === undefined && (entry.fingerprint === own || !isListed(members, entry.fingerprint))) {
       refused += 1;
@@ -82,7 +82,10 @@ export function isAdvertisable(address: Address, listensOnLoopback: boolean): bo
   return address.kind === 'unicast' || (address.kind === 'loopback' && listensOnLoopback);
 }
 
-/** The canonical text of a hint that could be dialled, or null. */
+/**
+ * Returns the canonical text of an address that a peer has sent. Returns null if the address cannot be
+ * dialled, or is one of this node's own.
+ */
 function usableHint(text: string, hintContext: HintContext): string | null {
   const address = parseAddress(text);
   if (address === null || !isAdvertisable(address, hintContext.listensOnLoopback)) return null;

@@ -1,7 +1,7 @@
 /**
  * Peer addresses as operators write them: an IP address or a host name, and a port. Names are resolved at
- * each dial. Peers pass on each other's IP addresses (`address.ts`), but a host name is sent only by the node
- * to which the name belongs.
+ * each dial. Nodes pass on the IP addresses of other members (see `address.ts`), but a node sends only its
+ * own host names.
  */
 
 import { namedAddressCharactersMax } from '../limits.ts';
@@ -17,7 +17,7 @@ const nameCharactersMax = 253;
 const form = 'write it as 192.0.2.7:7891, [2001:db8::7]:7891 or clinic-7.example.org:7891';
 
 // g[impl dial.names]
-/** Reads `name:port`; null when it is anything else, an IP address included. */
+/** Parses `name:port`. Returns null for any other text, including an IP address with a port. */
 export function parseNamedAddress(text: string): NamedAddress | null {
   const read = text.length > namedAddressCharactersMax + 1 ? null : /^([^:]+):([1-9][0-9]{0,4})$/.exec(text);
   const name = (read?.[1] ?? '').toLowerCase().replace(/\.$/, '');
@@ -25,7 +25,7 @@ export function parseNamedAddress(text: string): NamedAddress | null {
   return read !== null && port <= 65_535 && isHostName(name) ? { name, port } : null;
 }
 
-/** The canonical text of an IP address or of a name, with its port; null when it is neither. */
+/** Returns the canonical text of `ip:port`, `[ip]:port` or `name:port`, or null for any other text. */
 export function normalisePeerAddress(text: string): string | null {
   const address = parseAddress(text);
   if (address !== null) return formatAddress(address);
@@ -33,14 +33,14 @@ export function normalisePeerAddress(text: string): string | null {
   return named === null ? null : `${named.name}:${named.port}`;
 }
 
-/** The canonical text of each address and name in the list that can be read. */
+/** Converts each address in the list to its canonical text, and leaves out the invalid ones. */
 export function normalisePeerAddresses(texts: readonly string[]): readonly string[] {
   return texts.flatMap((text) => normalisePeerAddress(text) ?? []);
 }
 
 /**
- * Says why a text is not a peer's address and what to write instead, as the end of a sentence. Returns null
- * for a valid address.
+ * Explains why a text is not a valid peer address, and what to write instead. The result completes a sentence
+ * about the text, for example "lacks a port: write hub:7891". Returns null for a valid address.
  */
 export function peerAddressProblem(text: string): string | null {
   const address = parseAddress(text);
@@ -57,9 +57,9 @@ export function peerAddressProblem(text: string): string | null {
 }
 
 /**
- * A host name consists of labels of letters, digits, hyphens and underscores, which Docker uses in names. Its
- * last label must not be a number, because the system would read the name as an IPv4 address: `127.1` and
- * `0x7f000001` both mean 127.0.0.1.
+ * Whether `name` is a valid host name. Its labels may contain letters, digits, hyphens and underscores.
+ * Underscores are allowed because Docker uses them. The last label must not be a number, because the system
+ * would then read the name as an IPv4 address: `127.1` and `0x7f000001` both mean 127.0.0.1.
  */
 function isHostName(name: string): boolean {
   if (name.length > nameCharactersMax) return false;

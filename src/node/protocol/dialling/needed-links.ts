@@ -1,4 +1,4 @@
-/** Which links a node needs, and which of its links its peers depend on. */
+/** Decides how many links a node needs, and which links it must keep open because a peer depends on them. */
 import { membersMax } from '../limits.ts';
 import { type Book, type BookRow, hasReach } from './book.ts';
 import { leaderLinksMax, leaderLinksMin, linksMax, linksMin, meshMembersMax } from './dial-limits.ts';
@@ -11,24 +11,30 @@ export interface LinksView {
   /** This node leads the grove. */
   readonly leads: boolean;
   readonly book?: Book;
-  /** This node is on a metered line. */
+  /** True if this node's internet connection is metered, so that its traffic should be kept low. */
   readonly metered?: boolean;
 }
 
-/** In a small grove all members are linked with each other. */
+/**
+ * Whether the node links to every other member (a full mesh). It does so in a small grove, unless its
+ * connection is metered.
+ */
 export function isMesh(view: { readonly members: readonly unknown[]; readonly metered?: boolean }): boolean {
   return view.members.length <= meshMembersMax && view.metered !== true;
 }
 
-/** Whether links are missing, so that `planDials` may find a peer to dial. */
+/**
+ * Whether the node should look for more peers to dial, because it has too few links. In a full mesh this is
+ * always true.
+ */
 export function missesLinks(view: LinksView): boolean {
   return isMesh(view) || countedLinks(view).length < linkBounds(view).enough;
 }
 
 // g[impl dial.leader] g[impl dial.metered]
 /**
- * A node of a larger grove dials until it has `enough` links, and closes surplus links when it has more than
- * `most`.
+ * Returns how many links the node should have in a grove that is too large for a full mesh. It dials until it
+ * has `enough` links, and closes surplus links when it has more than `most`.
  */
 export function linkBounds({ leads, metered }: LinksView): {
   readonly enough: number;
@@ -39,17 +45,18 @@ export function linkBounds({ leads, metered }: LinksView): {
 }
 
 // g[impl dial.dependants]
-/** The peers whose links this node may close. */
+/** Returns the linked peers that do not depend on their link to this node, so that this node may close it. */
 export function spareLinks(view: LinksView): readonly string[] {
   return Object.keys(view.linked).filter((fingerprint) => !dependsOnUs(view, view.book?.[fingerprint]));
 }
 
 // g[impl dial.dependants]
 /**
- * Returns the peers whose links count when the node decides whether it has enough links. A peer that dialled
- * this node and depends on the link is left out, but only from the next round of dialling on. The delay is
- * needed because every node that has just started has too few links, and so seems to depend on them for a
- * moment.
+ * Returns the peers whose links count when the node decides whether it has enough links.
+ *
+ * An inbound link does not count if the peer depends on it, for example because the peer has too few links.
+ * But a new link always counts until the next round of dialling. The reason is that every peer has too few
+ * links just after it has started, and so briefly seems to depend on each of them.
  */
 export function countedLinks(view: LinksView): readonly string[] {
   return Object.keys(view.linked).filter((fingerprint) => {
@@ -59,9 +66,9 @@ export function countedLinks(view: LinksView): readonly string[] {
 }
 
 /**
- * Whether the node has too few links, not counting inbound links from peers that depend on it. This differs
- * from `missesLinks` on a hub that has just started, where many such links are so new that `countedLinks`
- * still includes them.
+ * Whether the node has too few links. An inbound link is not counted if the peer depends on it, even if the
+ * link is new. That is the difference from `missesLinks`, and it matters on a hub that has just started,
+ * whose links are all new.
  */
 export function missesOwnLinks(view: LinksView): boolean {
   const own = Object.keys(view.linked).filter((fingerprint) => {
@@ -72,24 +79,26 @@ export function missesOwnLinks(view: LinksView): boolean {
 }
 
 /**
- * Whether the peer depends on its link to this node, so that the link must stay open. If this node is on a
- * metered line, that is so only when the peer dialled it and has no other link.
+ * Whether the peer depends on its link to this node, so that the link must stay open. Normally that is the
+ * case if the peer has too few links. If this node's connection is metered, the rule is stricter: the peer
+ * must have dialled this node, and have no other link.
  */
 function dependsOnUs({ metered }: LinksView, row: BookRow | undefined): boolean {
   if (row === undefined || (metered && row.direction !== 'inbound')) return false;
   if (row.links !== null) return row.links < (metered ? 2 : linksMin);
   // The peer has not said how many links it has, so assume that it depends on this link if it seems to be
-  // behind NAT. Even an outbound link can lead to such a peer, because a restarted hub can dial through the
-  // NAT mapping of the peer's earlier link.
+  // behind NAT. The link may be outbound even then, because a restarted hub can dial the peer through the NAT
+  // mapping that the peer's earlier link left open.
   return (row.direction === 'inbound' || hasReach(row, 'source')) && !hasReach(row, 'dialled');
 }
 
 // g[impl hint.links]
 /**
- * Returns the number of links that a node tells its peers it has. The number is rounded to one of three
- * values, which mean one link, too few links, and enough links. A node that is never dialled, and some of
- * whose own dials fail, cannot easily replace a link. It never says that it has enough, so that its peers
- * keep its links open.
+ * Returns the number of links that a node reports to its peers. The number is rounded to one of three values:
+ * 1 for a single link, 2 for too few links, and `linksMin` for enough.
+ *
+ * If no peer has dialled this node and some of its own dials fail, it cannot easily replace a link. Such a
+ * node never reports enough links, so that its peers keep their links to it open.
  */
 export function linksToAdvertise(view: LinksView & { readonly wasDialled: boolean }): number {
   const count = Object.keys(view.linked).length;
@@ -104,18 +113,18 @@ export function knowsSilentMembers({ book = {} }: Pick<LinksView, 'book'>): bool
 }
 
 /**
- * How many inbound links a node accepts beyond one for each member. They are for links that replace others,
- * and for nodes that join.
+ * A node accepts one inbound link for each member, plus this many. The extra ones are for links that replace
+ * older links, and for nodes that are joining.
  */
 const inboundLinksSpare = 256;
-/** The highest value of the option that limits inbound links. */
+/** The highest value that an operator may give for the limit of inbound links. */
 export const inboundLinksSettingMax = membersMax + inboundLinksSpare;
 
 // g[impl dial.hub-bound]
 /**
- * This peer's link is accepted while the node has fewer inbound links than the returned number. There is room
- * for every member, unless the operator has set a lower limit. That limit never applies to the leader,
- * because a hub without a link to the leader serves nobody.
+ * Returns the limit of inbound links that applies when this peer connects. There is room for every member,
+ * unless the operator has set a lower limit. The operator's limit never keeps the leader out, because a hub
+ * without a link to the leader is of no use to its peers.
  */
 export function inboundLinksMaxFor(
   fingerprint: string,

@@ -26,11 +26,11 @@ export { isMesh, missesLinks };
 
 export interface DialView extends ReachView {
   /**
-   * The number of rounds until the node next trades a link, which means replacing it with a link to a random
-   * member. With 0 it trades in this round.
+   * The number of rounds of dialling until the node next replaces one of its links with a link to a random
+   * member (a trade). 0 means that it does so in this round.
    */
   readonly roundsToTrade: number;
-  /** Dials to unproven addresses that are still allowed. */
+  /** How many more dials to unverified addresses the rate limit allows. */
   readonly unverifiedLeft: number;
   readonly random: RandomState;
 }
@@ -44,7 +44,10 @@ interface PlannedDial {
   readonly fingerprint: string;
   /** The addresses to dial, in the order in which their attempts start. */
   readonly targets: readonly PeerTarget[];
-  /** The dial is a trade: the node has enough links, and will close another link if this dial succeeds. */
+  /**
+   * True if the dial is meant to replace a link (a trade). The node already has enough links, and will close
+   * another one if this dial succeeds.
+   */
   readonly trading: boolean;
 }
 
@@ -52,7 +55,7 @@ export interface DialPlan {
   readonly dials: readonly PlannedDial[];
   /** The peers whose links are to be closed. */
   readonly retire: readonly string[];
-  /** More peers should be dialled than the limit of parallel dials allows. */
+  /** True if further peers should be dialled, but must wait because only a few dials may run in parallel. */
   readonly more: boolean;
   readonly unverifiedLeft: number;
   readonly random: RandomState;
@@ -92,9 +95,9 @@ export function planDials(view: DialView, only: readonly string[] | null): DialP
 
 // g[impl dial.worked]
 /**
- * On a node without any link, drops dials that are unlikely to be answered, so that some of the parallel
- * dials stay free for its hubs. An unanswered dial runs until its time-out, and must not delay the dial to a
- * hub.
+ * If the node has no link at all, shortens the list `chosen` by dropping members that are unlikely to answer.
+ * Only a few dials may run in parallel, and an unanswered dial runs until its time-out. Such dials must leave
+ * room for the dials to the node's hubs.
  */
 function leaveRoom(
   view: DialView,
@@ -119,8 +122,9 @@ export function planImmediateDials(view: DialView, fingerprints: readonly string
 
 // g[impl transfer.other-link]
 /**
- * Plans one extra dial to a member that has answered before, whose link will replace an existing one. Members
- * with fewer failed dials come first, and among them those that have not been seen for longest.
+ * Plans one extra dial to a member that has answered before. The new link will replace an existing one. The
+ * member with the fewest failed dials is chosen. If there is a tie, the one that was seen least recently
+ * wins.
  */
 export function planOtherLink(view: DialView): DialPlan {
   const candidates = Object.entries(dialsInFlight(view).length < dialsMax ? view.book : {})
@@ -138,12 +142,12 @@ export function planOtherLink(view: DialView): DialPlan {
 
 // g[impl dial.trade]
 /**
- * Dials one random member whose link will replace an existing one, if a trade is due and no other dial is
- * running.
+ * Plans a dial to one random member, so that the new link can replace an existing one (a trade). Plans
+ * nothing unless a trade is due and no other dial is running.
  */
 function planTrade(view: DialView): DialPlan {
-  // A node on a metered line replaces its link in only two cases: the node is cut off from the leader, or the
-  // peer is metered too, and so should not have to pay for an extra link.
+  // A node with a metered connection replaces its link in only two cases. Either the node is cut off from the
+  // leader, or its peer has a metered connection too, and should not have to pay for this link.
   const isToMetered = countedLinks(view).some((fingerprint) => view.book[fingerprint]?.metered);
   const isDue = view.roundsToTrade === 0 && (view.metered !== true || isCutOff(view) || isToMetered);
   const candidates = isDue && dialsInFlight(view).length === 0 ? waiting(view, null, true) : [];
@@ -152,9 +156,9 @@ function planTrade(view: DialView): DialPlan {
 }
 
 /**
- * After a new link was dialled to replace an old one, chooses the link to close. It is a random one among
- * those that no peer depends on, and never the new one. Returns null if fewer links than the minimum would
- * remain.
+ * Chooses the link to close after a replacement link to `newcomer` has opened. It picks a random link on
+ * which no peer depends, and never the new one. Returns null if closing a link would leave the node with too
+ * few.
  */
 export function tradedAway(
   view: LinksView & Pick<DialView, 'random'>,
@@ -171,7 +175,8 @@ export function tradedAway(
 function planRetirement(view: DialView): DialPlan {
   const surplus = countedLinks(view).length - linkBounds(view).most;
   const [shuffled, random] = shuffle(spareLinks(view), view.random);
-  // A node on a metered line keeps only one of these links, and prefers one that it dialled itself.
+  // A node with a metered connection closes all but one of the links on which no peer depends. It prefers to
+  // keep a link that it dialled itself.
   const isOwn = (fingerprint: string) => Number(view.book[fingerprint]?.direction === 'outbound');
   const retire = view.metered
     ? shuffled.toSorted((left, right) => isOwn(left) - isOwn(right)).slice(0, -1)
@@ -199,10 +204,12 @@ function waiting(view: DialView, only: readonly string[] | null, isTrade: boolea
 
 // g[impl dial.choice]
 /**
- * Picks the peers to dial. Half are those that have been without a link for longest, and half are random, so
- * that many dead members cannot block the reachable ones. The remaining peers follow as substitutes for peers
- * without a usable address. A node that has no link, or whose dials go unanswered, starts with the members
- * that have answered before.
+ * Orders the candidates for dialling. Half of the first `count` are the members that have been without a link
+ * for longest. The other half are random, so that a large number of dead members cannot block the reachable
+ * ones. The remaining candidates follow, in case some of the first have no usable address.
+ *
+ * If the node has no link, or some of its dials go unanswered, members that have answered before are moved to
+ * the front.
  */
 function choose(candidates: readonly string[], view: DialView, count: number): Drawn<readonly string[]> {
   const { book, random } = view;
@@ -236,9 +243,10 @@ function planFor(
 
 // g[impl dial.unverified]
 /**
- * Returns a member's addresses to dial, in the order of its row. Each unproven address from a peer (a hint)
- * uses up one dial of the allowance `unverifiedLeft`, and is left out once that is spent. The host name of a
- * member that this node has reached before, such as a hub, is always included.
+ * Returns the addresses at which to dial a member. Each unverified address from a peer (a hint) counts
+ * against the rate limit `unverifiedLeft`, and is left out once that limit is used up. There is one
+ * exception: if this node has reached the member before, as with a hub, the member's host name is always
+ * included.
  */
 function targetsOf(fingerprint: string, row: BookRow | undefined, unverifiedLeft: number) {
   const known = row?.addresses ?? [];

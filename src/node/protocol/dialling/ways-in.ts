@@ -1,17 +1,17 @@
 /**
  * Lets a node that has lost contact with its grove find it again through old addresses.
  *
- * A site behind NAT can only dial out, so no other node can tell it an address that it has forgotten. It
- * therefore keeps "ways in". A way in is an address that once led into the grove, or that an operator gave,
- * but at which no listed member is known to answer now. Its member may have been revoked, or a node with
- * another key may have answered there.
+ * A site behind NAT can only dial out. If it forgets an address and then loses its links, no other node can
+ * reach it to tell it the address again. So it keeps old addresses, which we call "ways in". A way in once
+ * led to a member, or was given by an operator, but no current member is known to answer there. For example,
+ * the member at that address was revoked, or a node with a different key answered.
  *
  * A node that has lost its grove asks these addresses for an introduction, in which the answering node sends
- * its version in force. If the leader signed that version and it lists both nodes, the other node is accepted
- * as an ordinary member.
+ * its version in force. If the leader signed that version and it lists both nodes, the answering node is
+ * accepted as an ordinary member.
  *
  * This file decides which addresses are ways in, when a node counts as lost, and how often each address is
- * asked. Time is counted in sweeps, which are passes over the list that follow each other within 30 s.
+ * asked. Time is counted in sweeps. A sweep is one pass over the list, and sweeps are at most 30 s apart.
  */
 
 import { isObject } from '../encoding/strict-json.ts';
@@ -27,46 +27,47 @@ export interface WayIn {
   readonly isBeingAsked: boolean;
   /** How many times the address was asked for an introduction. */
   readonly asked: number;
-  /** A node answered the last time that this address was asked for an introduction. */
+  /** True if some node answered the latest request for an introduction at this address. */
   readonly hasAnswered: boolean;
   /**
-   * The number of sweeps (passes over the list) since this address was last asked for an introduction. A long
-   * answer makes the number negative, which delays the next request.
+   * The number of sweeps (passes over the list) since this address was last asked for an introduction. After
+   * a large answer, the count starts below zero, which delays the next request.
    */
   readonly sweeps: number;
 }
 
 interface WaysView extends ReachView {
   readonly fingerprint: string;
-  /** The ways in, with the newest first. */
+  /** The old addresses through which the node may find its grove again, with the newest first. */
   readonly waysIn: readonly WayIn[];
 }
 
 const waysInMax = 16;
 /**
- * The most addresses that are asked for an introduction at once. It is also how many of the newest addresses
- * are asked more often than the rest.
+ * The most addresses that are asked for an introduction at once. The same number is used for a second
+ * purpose: this many of the newest addresses are asked more often than the rest.
  */
 export const introductionsMax = 4;
 /**
- * For every this many bytes that an address sends in an introduction, the next request to it is delayed by
- * one more sweep. That bounds the traffic that a stranger at the address can cause.
+ * A large introduction delays the next request to the same address. The delay is one sweep (pass over the
+ * list of addresses) for each multiple of this size. That bounds the traffic that a stranger at the address
+ * can cause.
  */
 export const introductionBytesPerSweep = 16_384;
 /**
- * A newly added address is asked for an introduction in every sweep until it has been asked this many times,
- * which takes about two minutes.
+ * A newly added address is asked for an introduction in every sweep (pass over the list), until it has been
+ * asked this many times. That takes about two minutes.
  */
 const eagerTimes = 10;
 /**
- * The number of sweeps between two requests for an introduction to one address. The three paces come to about
- * a minute, five minutes, and two hours.
+ * How many sweeps (passes over the list) lie between two requests for an introduction to the same address.
+ * `brisk` is about a minute, `slow` five minutes, and `rare` two hours.
  */
 const paces = { brisk: 3, slow: 12, rare: 320 };
 
 /**
- * Returns the addresses of a row that are worth asking for an introduction. Host names come first, because a
- * name still works after its hub has moved to another machine.
+ * Returns the addresses in a row of the address book that could lead back into the grove later. Host names
+ * come first, because a name still works after its hub has moved to another machine.
  */
 export function waysInOf(row: Pick<BookRow, 'addresses'> | undefined): readonly string[] {
   return (row?.addresses ?? [])
@@ -76,8 +77,8 @@ export function waysInOf(row: Pick<BookRow, 'addresses'> | undefined): readonly 
 }
 
 /**
- * Takes the address book's rows of nodes that are not listed as members, and returns those with an address
- * that is worth asking for an introduction. They are in the order in which they are asked.
+ * Takes address book rows of nodes that are not members. Returns the rows that have an address worth asking
+ * for an introduction, in the order in which they should be asked.
  */
 export function unlistedRows(rows: Book): Book {
   const useful = Object.keys(rows).filter((fingerprint) => waysInOf(rows[fingerprint]).length > 0);
@@ -89,8 +90,8 @@ export function unlistedRows(rows: Book): Book {
 }
 
 /**
- * Puts addresses at the front of the list of ways in, and resets their counters, so that they are soon asked
- * for an introduction.
+ * Puts addresses at the front of the list of old addresses (ways in). Their counters are reset, so that they
+ * are soon asked for an introduction.
  */
 export function withWaysIn(
   known: readonly WayIn[],
@@ -117,9 +118,11 @@ export function waysInOfRows(rows: Book): readonly Pick<WayIn, 'address' | 'fing
 }
 
 /**
- * Returns the addresses that need a request for an introduction, because no ordinary dial tries them. That
- * includes the address of a member that was revoked and invited again. Such a member has lost its row in the
- * address book, so its address stays here until it has a link.
+ * Returns the old addresses (ways in) that no ordinary dial tries, and that must therefore be asked for an
+ * introduction.
+ *
+ * An example is the address of a member that was revoked and then invited again. The revocation removed its
+ * row from the address book, so its address is returned here until there is a link to it.
  */
 export function openWaysIn({ waysIn, book, linked, fingerprint: own }: WaysView): readonly WayIn[] {
   return waysIn.filter(({ address, fingerprint }) => {
@@ -164,7 +167,9 @@ function paceOf(view: WaysView, { asked }: WayIn, isAmongNewest: boolean): numbe
 }
 
 // g[impl dial.introduction]
-/** Whether a payload, which need not be verified yet, lists both nodes of an introduction. */
+/**
+ * Whether a payload lists both `one` and `other` as members. The payload does not have to be verified yet.
+ */
 export function listsBoth({ members }: JsonObject, one: string, other: string): boolean {
   const lists = (fingerprint: string) =>
     Array.isArray(members) && members.some((member) => isObject(member) && member.fp === fingerprint);

@@ -1,6 +1,6 @@
 /**
- * Decides which members are worth dialling, and in which order. Most members of a grove behind NAT never
- * answer, and each dial to one of them costs more traffic than an hour of keep-alives.
+ * Decides which members are worth dialling, and in which order. In a grove where most members are behind NAT,
+ * most dials are never answered. Each such dial costs more traffic than an hour of keep-alives.
  */
 import { type Book, type BookRow, hasAnswered, hasReach, mayAnswer } from './book.ts';
 import { failedDialsAdvanceMax, lastReachedMax, roundsUntilCutOff } from './dial-limits.ts';
@@ -13,13 +13,17 @@ export interface ReachView extends LinksView {
    * when it is overdrawn, and absent when there is no limit.
    */
   readonly failedDialsLeft?: number;
-  /** Rounds since the last new report of the leader. */
+  /** The number of rounds of dialling since a new report from the leader last arrived. */
   readonly roundsUnheard?: number;
-  /** A link broke, or the node started, and no report of the leader has come since. */
+  /**
+   * True if the node is unsure whether it has a route to the leader. It is set when the node starts or a link
+   * breaks, and cleared when the next report from the leader arrives.
+   */
   readonly isInDoubt?: boolean;
   /**
-   * Not null while this node is taking over as leader, and first waits to hear from the members that it can
-   * reach. Every member is then worth dialling.
+   * While this node is taking over as leader, the fingerprint of the leader that it replaces, and null
+   * otherwise. A takeover first waits to hear from all reachable members, so every member is then worth
+   * dialling.
    */
   readonly replacing?: string | null;
 }
@@ -30,14 +34,17 @@ export function isAlone({ linked }: Pick<LinksView, 'linked'>): boolean {
 
 // g[impl dial.cut-off]
 /**
- * Whether the leader has not been heard for so long that none of the node's links seems to lead to it,
- * however many there are.
+ * Whether the node counts as cut off, because no report from the leader has arrived for a long time. The node
+ * may have many links, but none of them seems to lead to the leader.
  */
 export function isCutOff({ leads, roundsUnheard = 0 }: ReachView): boolean {
   return !leads && roundsUnheard >= roundsUntilCutOff;
 }
 
-/** Whether the node looks for a way to the leader. A metered node does so only when it is cut off. */
+/**
+ * Whether the node is searching for a route to the leader. Every node searches when it is cut off from the
+ * leader. A node whose connection is not metered starts earlier, as soon as it is unsure of its route.
+ */
 export function isSearching(view: ReachView): boolean {
   return isCutOff(view) || (view.isInDoubt === true && !view.leads && view.metered !== true);
 }
@@ -52,8 +59,8 @@ export function missesLeader(view: ReachView): boolean {
 
 // g[impl dial.allowance] g[impl dial.metered]
 /**
- * Makes a function that says whether a member is worth dialling now. `isTrade` means that the node has enough
- * links, and would only replace one.
+ * Returns a function that says whether a member is worth dialling now. `isTrade` means that the node has
+ * enough links, so the dial would only replace one of them.
  */
 export function worthDialling(view: ReachView, isTrade: boolean): (row: BookRow) => boolean {
   const { failedDialsLeft = 1, replacing = null, metered = false, leads } = view;
@@ -64,9 +71,9 @@ export function worthDialling(view: ReachView, isTrade: boolean): (row: BookRow)
     if (failedDialsLeft > 0 || (alone && !metered)) return true;
     if ((alone || (!metered && isSearching(view))) && mayAnswer(row)) return true;
     if (isTrade) return false;
-    // A leader cannot notice that the grove is partitioned, because members notice that by missing the
-    // leader's reports. So it keeps dialling the members that it has reached before, since they may be unable
-    // to dial it.
+    // The leader keeps dialling the members that it has reached before, because they may be unable to dial
+    // it. It cannot wait for a sign that the grove is partitioned. The only such sign is that the leader's
+    // reports stop arriving, and only the other members can see that.
     if (leads && !metered && hasReach(row, 'dialled')) return true;
     if (hasAnswered(row) && (row.failures === 0 || row.isFresh)) return true;
     return row.isFresh && failedDialsLeft > -failedDialsAdvanceMax;
@@ -75,9 +82,9 @@ export function worthDialling(view: ReachView, isTrade: boolean): (row: BookRow)
 
 // g[impl dial.worked]
 /**
- * Sorts members by how likely they are to answer. First come those that this node has reached by dialling,
- * latest first, then those that hints mark as reachable, then the others in the given order. Within each
- * group, metered members come last.
+ * Sorts members by how likely they are to answer a dial. Members that this node has dialled successfully come
+ * first, with the most recently seen at the front. Next are those that peers report as reachable, and then
+ * the rest in the given order. Within each group, members with a metered connection come last.
  */
 export function byReach(book: Book, fingerprints: readonly string[]): readonly string[] {
   const ranked = fingerprints.map((fingerprint) => {
@@ -92,8 +99,8 @@ export function byReach(book: Book, fingerprints: readonly string[]): readonly s
 }
 
 /**
- * Returns the unlinked members that a node keeps redialling while it has no route to the leader. They are the
- * ones that answered a dial most recently, which are its hubs if it has any.
+ * Returns the members that a node keeps redialling while it has no route to the leader. These are the members
+ * that answered a dial most recently and have no link now. If the node uses hubs, these are its hubs.
  */
 export function lastReached(book: Book, linked: LinksView['linked'] = {}): readonly string[] {
   const answered = Object.keys(book).filter(

@@ -20,9 +20,9 @@ export function otherReason(other: OtherAbortReason): AbortReason {
 
 // g[impl message.abort]
 /**
- * Parses a peer's abort reason and makes its text printable. Returns null if the value is neither a word nor
- * `{ other }`. An unknown word is kept as `other`, so that a reason that is added later still reaches the
- * operator.
+ * Parses the reason in a peer's `abort` message, and makes its text printable. Returns null if the value is
+ * neither a string nor `{ other }`. An unknown string is kept as `other`, so that the operator also sees
+ * reasons that a later release has added.
  */
 export function parseAbortReason(value: Json | undefined): AbortReason | null {
   if (typeof value === 'string') {

@@ -10,8 +10,8 @@ import { highestLimits, lineBytesMax } from '../limits.ts';
  */
 export const arrivalBytesPerSecondMin = 500;
 /**
- * A payload counts as arriving once this many of its bytes have come. That amount is small enough to fit into
- * the same packet as the peer's first hello.
+ * Once a link has received this many bytes, a payload counts as having started to arrive. The amount is small
+ * enough to fit into the same packet as the peer's first hello.
  */
 export const arrivalStartBytes = 500;
 /**
@@ -19,23 +19,27 @@ export const arrivalStartBytes = 500;
  * because full queues and lost packets can stop a slow connection for seconds.
  */
 export const arrivalSilenceMsMax = 7_000;
-/** Interval at which the received bytes are counted. */
+/** While a node waits for a payload, it checks the number of received bytes at this interval. */
 export const arrivalLookMs = 1_000;
 /**
- * The most bytes that a node receives from a peer while it waits for a payload. That is enough for the
- * payload and the messages before it, so a peer that sends more is not sending the payload.
+ * A node stops waiting for a payload from a peer once it has received this many bytes from that peer. The
+ * amount is enough for the payload and the messages before it, so a peer that sends more must be sending
+ * something else.
  */
 export const arrivalBytesMax = 2 * lineBytesMax;
-/** The longest wait for one peer, which is the time that `arrivalBytesMax` takes at the lowest rate. */
+/**
+ * The longest time that a node waits for a payload from one peer. It is the time that `arrivalBytesMax` bytes
+ * take at the lowest accepted rate.
+ */
 export const arrivalMsMax = Math.ceil(arrivalBytesMax / arrivalBytesPerSecondMin) * 1_000;
 
 /**
- * The time that the longest message takes to arrive at the lowest accepted rate, in a grove with the highest
- * size limit. It is used where the message's length is unknown.
+ * The time that the largest possible message takes to arrive at the lowest accepted rate. This assumes the
+ * highest size limit that a grove can have. It is the time-out for messages of unknown length.
  */
 export const longestArrivalMs = Math.ceil(highestLimits.lineBytesMax / arrivalBytesPerSecondMin) * 1_000;
 
-/** A link's count of received bytes, and the monotonic time of the count. */
+/** How many bytes a link had received at a given monotonic time. */
 export interface ByteCount {
   readonly bytes: number;
   readonly atMs: number;

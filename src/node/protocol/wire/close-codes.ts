@@ -1,4 +1,4 @@
-/** Application close codes of a connection, the same on every protocol of the endpoint. */
+/** The application-level codes with which a connection is closed. All protocols use the same codes. */
 
 export const closeCodes = {
   ok: 0,
@@ -23,16 +23,14 @@ export function closeCodeName(code: number): string {
 }
 
 /**
- * Returns the reason text for the close code `revoked`. It has the number of the payload that removed the
- * peer.
+ * Returns the reason text for the close code `revoked`. The text contains the `seq` of the payload that
+ * removed the peer from the grove.
  */
 export function revokedReason(seq: number): string {
   return `seq=${seq}`;
 }
 
-/**
- * Reads the payload's number from what `revokedReason` wrote. Returns null if the peer wrote something else.
- */
+/** Reads the `seq` from the reason text of a `revoked` close. Returns null if the text has any other form. */
 export function parseRevokedReason(reason: string): number | null {
   const digits = /^seq=([1-9][0-9]{0,15})$/.exec(reason)?.[1];
   const seq = Number(digits ?? Number.NaN);
@@ -46,7 +44,7 @@ export function parseRevokedReason(reason: string): number | null {
 export const leavingReason = 'this node leaves the grove';
 
 /**
- * The reason text for the close code `ok` when a link has reached its limit of age or bytes, and the node
- * that dialled it replaces it with a new link.
+ * The reason text for the close code `ok` when a link is closed because it has reached its limit of age or
+ * bytes. The node that dialled the link then dials a new one.
  */
 export const renewReason = 'renew';

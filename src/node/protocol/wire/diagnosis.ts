@@ -1,11 +1,11 @@
 /**
  * The messages by which the leader gets the output of an app's `diagnose` command from one member.
  *
- * The member may be behind hubs, which must not read the output, forge it, or have the command run. So four
- * signed messages travel along a route that the leader chooses. The leader sends `open`, the member replies
- * with a `challenge`, the leader sends `run` with that challenge, and the member returns the encrypted
- * `answer`. The challenge prevents replay without a clock or stored state. It also shows quickly whether the
- * member can be reached.
+ * The messages may pass through hubs, which must not be able to read the output, forge it, or trigger the
+ * command. So four signed messages travel along a route that the leader chooses. The leader sends `open`, the
+ * member replies with a `challenge`, the leader sends `run` with that challenge, and the member returns the
+ * encrypted `answer`. The challenge prevents replay without a clock or stored state. It also shows quickly
+ * whether the member can be reached.
  */
 
 import { openSealed, type Recipient, type Sealing, sealFor } from '../crypto/hpke.ts';
@@ -27,22 +27,22 @@ import type { Json, JsonObject, Result } from '../types.ts';
 
 export const diagnosisBytesMax = 16_384;
 /**
- * The longest `diagnosis` line. It has room for the sealed output in base64, a failure, and the longest
- * route.
+ * The size limit of a `diagnosis` message. It has room for the encrypted output in base64, an error text, and
+ * the longest route.
  */
 export const diagnosisLineBytesMax = 32_768;
 export const diagnosisRouteMax = 16;
 const failureCharactersMax = 512;
 const challengeCharactersMax = 64;
 /**
- * The longest time-out of `diagnose`. A longer one is cut to this, because an operator is waiting for the
- * output.
+ * The upper limit for the time-out of an app's `diagnose` command. A longer time-out is cut to this, because
+ * an operator is waiting for the output.
  */
 export const diagnoseTimeoutMsMax = 60_000;
 
 /**
- * A diagnosis request with this name instead of an app's name asks about the node itself. The name looks like
- * that of an app, because the message accepts no other form.
+ * A diagnosis request with this name instead of an app's name asks about the node itself. The name has the
+ * form of an app's name, because the message's parser would refuse anything else.
  */
 export const nodeItself = 'grove-diagnosis-of-the-node-itself';
 
@@ -66,7 +66,8 @@ export interface DiagnosisMessage extends DiagnosisSubject {
   readonly type: 'diagnosis';
   readonly step: (typeof diagnosisSteps)[number];
   /**
-   * Empty in `open`, the member's random text in `challenge` and `run`, and the sealed result in `answer`.
+   * The content depends on the step. It is empty in `open`. In `challenge` and `run` it is the member's
+   * random challenge, and in `answer` it is the encrypted result.
    */
   readonly body: string;
   /** The public key of the signer: the first or last node of the route. */
@@ -138,7 +139,7 @@ export function isSignedByAuthor(message: DiagnosisMessage, verifier: PayloadVer
   );
 }
 
-/** Returns a key that is the same for all messages of one exchange. */
+/** Returns a string that identifies one diagnosis. It is the same for all four of its messages. */
 export function exchangeKey({ id, app, route }: DiagnosisSubject): string {
   return `${id} ${app} ${route.join()}`;
 }
@@ -154,8 +155,8 @@ export const failedRunTitle = '== the failed run';
 
 // g[impl diagnose.failed-run]
 /**
- * Appends the output of the run that caused the app's failure, unless the diagnosis already contains that
- * output.
+ * When an app has failed because of one of its commands, appends that command's output to the diagnosis. Does
+ * nothing if the diagnosis already contains the output.
  */
 export function withFailedRun(diagnosis: string, output: string): string {
   const printed = output.trim();
@@ -165,8 +166,8 @@ export function withFailedRun(diagnosis: string, output: string): string {
 }
 
 /**
- * Cuts the output and the failure to their limits. The caller must hide secrets first, because a cut may
- * split one.
+ * Truncates the output and the error text to their limits. The caller must hide secrets first, because a
+ * secret that is cut in half would no longer be recognised.
  */
 export function boundedDiagnosis({ output, is_cut, exit_code, failure }: Diagnosis): Diagnosis {
   return {

@@ -7,7 +7,7 @@ import { lineBytesMax, shortLineBytesMax } from '../limits.ts';
 import { lineBytesMaxOf } from './messages.ts';
 import { peekCapacity, peekType } from './peek-type.ts';
 
-/** The reason why a stream of lines is closed. */
+/** Says that a line was too long, which closes the stream. */
 interface FramingRefusal {
   readonly code: 'line_too_long';
   readonly detail: string;
@@ -15,8 +15,8 @@ interface FramingRefusal {
 
 interface PushedLines {
   /**
-   * The complete lines without their newlines, in order. The caller owns these bytes, but they may share
-   * memory with the chunk that they came from.
+   * The complete lines without their newlines, in order. The caller may keep them, but they may share memory
+   * with the `chunk` that was passed to `push`.
    */
   readonly lines: readonly Uint8Array[];
   /**
@@ -38,17 +38,17 @@ export class LineSplitter {
   private readonly capacity: () => number | undefined;
 
   /**
-   * A line that carries a payload may declare the grove's capacity, which raises its size limit. `capacity`
-   * returns the highest capacity that is accepted from this sender. It is called only when a line exceeds the
-   * default limit.
+   * A line that carries a payload may declare the grove's capacity, which is its size limit for payloads.
+   * Such a line may then be longer than usual. The callback `capacity` returns the highest capacity that this
+   * sender may declare. It is called only when a line exceeds the default limit.
    */
   constructor(capacity: () => number | undefined = () => undefined) {
     this.capacity = capacity;
   }
 
   /**
-   * Bytes of the unfinished line. At the end of a stream, a value above zero means that the last line was cut
-   * off.
+   * How many bytes of the unfinished line have arrived. If this is above zero at the end of the stream, the
+   * last line was cut off.
    */
   get pendingBytes(): number {
     return this.length;
@@ -59,7 +59,9 @@ export class LineSplitter {
   }
 
   // g[impl read.framing]
-  /** Splits the next bytes of the stream into lines. After a refusal all further bytes are ignored. */
+  /**
+   * Splits the next bytes of the stream into lines. After an overlong line, all further bytes are ignored.
+   */
   push(chunk: Uint8Array): PushedLines {
     const lines: Uint8Array[] = [];
     let start = 0;
@@ -93,7 +95,7 @@ export class LineSplitter {
     this.length = length;
   }
 
-  /** The start of the unfinished line, joined from the buffer and the new piece. */
+  /** Returns the first bytes of the unfinished line, taken from the buffer and then from the new `piece`. */
   private beginning(piece: Uint8Array): Uint8Array {
     const beginning = new Uint8Array(Math.min(shortLineBytesMax, this.length + piece.length));
     const buffered = Math.min(this.length, beginning.length);
@@ -120,7 +122,10 @@ export class LineSplitter {
     return line;
   }
 
-  /** Starts a new buffer, because the old one was handed to the caller. */
+  /**
+   * Starts the next line with a new buffer. The old one cannot be reused, because the caller may still have
+   * it.
+   */
   private clear(): void {
     this.buffer = new Uint8Array(0);
     this.length = 0;
@@ -129,8 +134,8 @@ export class LineSplitter {
 
   // g[impl read.type-early] g[impl capacity.lines]
   /**
-   * Returns the length that a line may reach, judging by the message type and the grove's capacity (its size
-   * limit for payloads), as the line's first bytes declare them.
+   * Returns the length that a line may reach. It depends on two values in the line's first bytes: the message
+   * type, and the grove's capacity (its size limit for payloads).
    */
   private allowance(beginning: Uint8Array, length: number): number {
     const type = peekType(beginning);

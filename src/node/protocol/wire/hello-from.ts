@@ -7,7 +7,7 @@ import { nilUuid } from '../encoding/ids.ts';
 import type { HelloMessage, PushMode, Role, VersionId, Writable } from '../types.ts';
 import { protocolVersion } from './judge-hello.ts';
 
-/** What a hello claims: the payload that this node has stored. */
+/** Describes the payload that this node has stored, which it announces to its peers in each hello. */
 export interface Claim {
   readonly groveId: string;
   readonly leaderFingerprint: string;
@@ -18,12 +18,15 @@ export interface Claim {
   readonly leaderKey: string | null;
   readonly role: Role;
   readonly version: VersionId;
-  /** The fingerprints of the payload's members, in ascending order. The tree sends payloads only to them. */
+  /**
+   * The fingerprints of the members that the payload lists, in ascending order. Payloads are forwarded only
+   * to these nodes.
+   */
   readonly members?: readonly string[];
 }
 
 // g[impl gossip.hello]
-/** Builds a hello that claims the stored payload. A node without a grove claims version 0. */
+/** Builds a hello that announces the stored payload. A node without a grove announces version 0. */
 export function helloFrom(
   self: {
     readonly fingerprint: string;

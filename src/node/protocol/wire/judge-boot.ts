@@ -1,6 +1,6 @@
 /**
- * Uses the boot numbers in a peer's hellos to tell whether the peer has restarted, or whether two machines
- * are using its key.
+ * Tells whether a peer has restarted, or whether two machines are using its key. The evidence is the boot
+ * number in the peer's hellos, which is different for each run of its process.
  */
 import { bootHistoryMax } from '../limits.ts';
 
@@ -11,16 +11,17 @@ interface BootVerdict {
    */
   readonly history: readonly string[];
   /**
-   * An earlier boot number has come back. A process that has ended cannot return, so two processes hold the
-   * key.
+   * True if the peer has gone back to the boot number of an earlier process. A process that has ended cannot
+   * come back, so two processes must be using the same key.
    */
   readonly conflict: boolean;
 }
 
 // g[impl gossip.clone]
 /**
- * Judges the boot number in a link's first hello. Do not pass later hellos: they repeat the number of their
- * own process, and one that arrives over an old link after a restart would look like a conflict.
+ * Checks the boot number in a link's first hello against the peer's earlier boot numbers. Do not pass later
+ * hellos of a link. After the peer has restarted, a delayed hello could still arrive over its old link, and
+ * the old boot number in it would look like a second process.
  */
 export function judgeBoot(history: readonly string[], nonce: string): BootVerdict {
   if (history.at(-1) === nonce) return { history, conflict: false };

@@ -10,12 +10,14 @@ export interface PeerLink {
   readonly greeted: boolean;
   /** Larger for links that were established later. */
   readonly order: number;
-  /** The boot number in the peer's hello, or null until that hello has come. */
+  /**
+   * The boot number from the peer's hello, which identifies the peer's process. Null until the hello arrives.
+   */
   readonly boot: string | null;
 }
 
 interface LinkChoice {
-  /** The link to use; null while none is greeted. */
+  /** The link to keep, or null if hellos have not been exchanged on any link yet. */
   readonly keep: string | null;
   /** The links to close as `duplicate`, after a grace period in which the peer can reach the same choice. */
   readonly close: readonly string[];
@@ -23,9 +25,11 @@ interface LinkChoice {
 
 // g[impl message.duplicate-links]
 /**
- * Chooses which of the links to one peer stays open. Links on which the hellos have not been exchanged yet
- * are left alone. `cloned` says that two processes use the peer's key. The link of the process that linked
- * first then stays, because otherwise the two processes would replace each other's link for ever.
+ * Chooses which of several links to one peer stays open. Links on which the hellos have not been exchanged
+ * yet are left alone.
+ *
+ * `cloned` means that two processes use the peer's key. In that case the process that linked first keeps its
+ * link. Otherwise the two processes would replace each other's link for ever.
  */
 export function judgeDuplicateLinks(
   links: readonly PeerLink[],
@@ -34,8 +38,9 @@ export function judgeDuplicateLinks(
   { cloned = false }: { readonly cloned?: boolean } = {},
 ): LinkChoice {
   const greeted = links.filter((link) => link.greeted).sort((left, right) => left.order - right.order);
-  // Normally only the links with the newest link's boot number are alive, because the others lead to a
-  // process that was killed. If the key is cloned, the oldest link's boot number is used instead.
+  // Consider only the links to one process of the peer, identified by its boot number. Normally that is the
+  // process behind the newest link, because any earlier process has been killed. If two processes use the
+  // peer's key, it is the process behind the oldest link.
   const boot = greeted.at(cloned ? 0 : -1)?.boot;
   const alive = greeted.filter((link) => link.boot === boot);
   // A peer that dials again has given up the link that it dialled before. So in each direction, only the

@@ -1,4 +1,4 @@
-/** Judges a peer's hello: whether the link continues. */
+/** Checks a peer's hello, and decides whether the link stays open. */
 
 import { nilUuid } from '../encoding/ids.ts';
 import { isLater, versionFrom } from '../payload/payload-order.ts';
@@ -18,11 +18,13 @@ export interface OurMembership {
 
 export type HelloVerdict =
   | { readonly kind: 'accept' }
-  /** The peer's program is too old. Answer as for `abort`, and report the peer. */
+  /**
+   * The peer runs a release that is too old. Send an `abort` message, close the link, and report the peer.
+   */
   | { readonly kind: 'too-old'; readonly reason: AbortReason }
-  /** Answer with an `abort` and close as `aborted`. */
+  /** Send an `abort` message, and close the link with the code `aborted`. */
   | { readonly kind: 'abort'; readonly reason: AbortReason }
-  /** Close as `protocol_error`. */
+  /** Close the link with the code `protocol_error`. */
   | { readonly kind: 'protocol-error'; readonly detail: string }
   /**
    * The peer has authenticated with this node's own key. It is either a copy of this node, or this node has
@@ -31,8 +33,8 @@ export type HelloVerdict =
   | { readonly kind: 'ourselves' };
 
 /**
- * Judges any hello of a link. The result depends on the arguments only. `claimed` is the newest payload that
- * the peer claimed on this link before.
+ * Decides whether a link stays open after a hello from the peer. This pure function is called for every
+ * hello, not only the first. `claimed` is the newest payload that the peer has announced on this link so far.
  */
 export function judgeHello(
   ours: OurMembership,
@@ -49,8 +51,8 @@ export function judgeHello(
     };
   }
   // g[impl message.protocol-version]
-  // A peer whose hello lacks the flag `large` cannot read a long patch. Refuse it as too old, because it
-  // would otherwise fall behind without any visible reason.
+  // A peer whose hello lacks the flag `large` cannot read long patches. Refuse it as too old, because it
+  // would otherwise miss versions, and the operator would not see why.
   if (hello.protocol_version < protocolVersion || hello.large !== true)
     return { kind: 'too-old', reason: otherReason('unsupported_protocol_version') };
   // g[impl message.grove-mismatch]

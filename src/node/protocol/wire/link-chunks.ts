@@ -1,10 +1,11 @@
 /**
- * Carries the chunks of reports' attachments over one direction of a link, each only once.
+ * Reports can have attachments, which are split into chunks. This file avoids sending a chunk again over a
+ * link whose receiver still has it. Each direction of a link is handled separately.
  *
- * A `chunk` line goes before the first `reports` line that names it. Both ends keep the last chunks of the
- * link in a table, as in HPACK. The lines of a link arrive in order, and both ends update their tables from
- * the same lines in the same way. So the sender knows which chunks the receiver has, without requests or
- * acknowledgements.
+ * A chunk is sent in a `chunk` line before the first `reports` line that refers to it. Both ends keep the
+ * most recently used chunks in a table, as in HPACK. The lines of a link arrive in order, and both ends
+ * update their tables from the same lines in the same way. So the sender knows which chunks the receiver has,
+ * without requests or acknowledgements.
  */
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { chunkCharactersMax, reportChunksMax } from '../limits.ts';
@@ -17,8 +18,8 @@ export interface ChunkMessage {
 }
 
 /**
- * The table of a link's chunks is trimmed to this many after each `reports` line. Between two such lines, it
- * also holds the new chunks that were sent ahead for the next one.
+ * After each `reports` line, a link's table of chunks is trimmed to this many. The table can be larger in
+ * between, because new chunks are added before the `reports` line that uses them.
  */
 const keptMax = 2 * reportChunksMax;
 
@@ -43,7 +44,10 @@ export class LinkChunks {
     this.#add(chunkDigest(text), text);
   }
 
-  /** Completes the reports of a received message with their chunks from the table. */
+  /**
+   * The reports in a received message refer to chunks by digest. This looks those chunks up in the table, and
+   * returns the message with the chunks included.
+   */
   complete(message: ReportsMessage): ReportsMessage {
     if (this.#texts.size === 0) return message;
     const available = Object.fromEntries(this.#texts);
@@ -71,8 +75,8 @@ export class LinkChunks {
 }
 
 /**
- * Reads a `chunk` message, or returns null if it is malformed. The text must be printable ASCII, because
- * other characters could grow through escaping, and exceed the limit of a line when the chunk is forwarded.
+ * Reads a `chunk` message, or returns null if it is malformed. The text must be printable ASCII. Other
+ * characters could grow through JSON escaping when the chunk is forwarded, and make its line too long.
  */
 export function readChunk({ text }: JsonObject): ChunkMessage | null {
   const isChunk = typeof text === 'string' && text.length <= chunkCharactersMax && /^[ -~]+$/.test(text);

@@ -63,7 +63,10 @@ import { type ChunkMessage, readChunk } from './link-chunks.ts';
 import { peekCapacity } from './peek-type.ts';
 import { isSideType, type SideMessage, sideMessages } from './side-messages.ts';
 
-/** A message of an unknown type: counted and otherwise ignored. Its name is printable. */
+/**
+ * A message whose type this release does not know. It is counted, and otherwise ignored. `name` is the type,
+ * made safe to print.
+ */
 export interface UnknownMessage {
   readonly type: 'unknown';
   readonly name: string;
@@ -79,8 +82,8 @@ export interface MalformedLine {
 }
 
 /**
- * The messages whose `type` after parsing is the same as on the wire. That excludes a patch, which is sent
- * with the type `version`, and a message of an unknown type.
+ * The messages that have the same `type` in the received line and after parsing. Two kinds do not: a patch is
+ * sent as `version` and parsed as `patch`, and an unknown type is parsed as `unknown`.
  */
 type LineMessage = GroveMessage | ChunkMessage | SideMessage | RosterMessage;
 
@@ -89,8 +92,8 @@ export type MessageResult = Read<LineMessage | PatchMessage | UnknownMessage>;
 type Read<Message> = Result<Message, MalformedLine>;
 
 /**
- * The optional fields of a hello, in the order in which they are written. A flag in `raisedHelloFlags` is
- * written only if it is true.
+ * The optional fields of a hello, in the order in which they are written. The flags in `raisedHelloFlags`
+ * follow them, and each of those is written only if it is true.
  */
 const helloOptions = ['push', 'patches', 'reports', 'line'] as const;
 const raisedHelloFlags = ['recovering', 'metered', 'large', 'files', 'packs'] as const;
@@ -113,7 +116,7 @@ function lineBoundOf(type: string): number | 'payload' {
 }
 
 // g[impl message.one-object-a-line]
-/** Reads one line without its newline. */
+/** Parses a message from one line, given without its newline. */
 export function parseMessage(line: Uint8Array, base: PayloadLimits = payloadLimits): MessageResult {
   const capacity = peekCapacity(line);
   const limits = limitsOf(capacity, base);
@@ -159,8 +162,8 @@ export function parseMessage(line: Uint8Array, base: PayloadLimits = payloadLimi
 }
 
 /**
- * Turns the return value of one message type's parser into a `MessageResult`. If the message is malformed,
- * the error text names `fields` as the fields that may be wrong.
+ * Wraps the result of one message type's parser in a `MessageResult`. `fields` is used in the error text for
+ * a malformed message, and lists the fields that may be wrong.
  */
 function resultOf(
   type: LineMessage['type'],
@@ -178,8 +181,8 @@ function headOf(type: 'version' | 'set-aside', capacityBytes: number | undefined
 
 // g[impl message.patch]
 /**
- * Applies a patch to its base, and returns the `version` message that it stands for. Returns null if the
- * patch does not fit the base, or if the result is not a payload.
+ * Applies a patch to the payload `base`, and returns a `version` message with the resulting payload. Returns
+ * null if the patch does not fit `base`, or if the result is not a payload.
  */
 export function patchedVersion(
   { splices, signature, capacity }: PatchMessage,
@@ -204,7 +207,7 @@ export function encodeMessage(message: GroveMessage): Uint8Array {
   return line;
 }
 
-/** Returns the length of the `version` line that would carry these canonical bytes. */
+/** Returns the length that a `version` line would have for a payload with the canonical JSON `canonical`. */
 export function versionLineBytes(canonical: Uint8Array, hasKey: boolean, capacityBytes?: number): number {
   const signatureBytes = ',"signature":""'.length + 128;
   const keyBytes = hasKey ? ',"leader_key":""'.length + 64 : 0;
@@ -212,8 +215,8 @@ export function versionLineBytes(canonical: Uint8Array, hasKey: boolean, capacit
 }
 
 /**
- * Builds a `version` line around existing canonical bytes, so that a payload is serialised only once, however
- * many peers get it.
+ * Builds a `version` line from a payload that is already serialised as canonical JSON. That way a payload is
+ * serialised only once, however many peers get it.
  */
 export function encodeVersionLine(
   canonical: Uint8Array,
@@ -232,7 +235,10 @@ export function encodeVersionLine(
 }
 
 // g[impl message.patch]
-/** Builds a `version` line that carries the payload as a patch of the payload with the hash `base`. */
+/**
+ * Builds a `version` line that carries a patch instead of the whole payload. `base` is the hash of the
+ * payload to which the receiver applies the patch.
+ */
 export function encodePatchLine(
   base: string,
   splices: readonly Splice[],
@@ -284,7 +290,8 @@ function textOf(message: Exclude<GroveMessage, VersionMessage>): string {
 
 // g[impl message.hello-nonce]
 /**
- * Prints a hello. The boot number is inserted as bare digits, because a JSON library would round a large one.
+ * Serialises a hello. The digits of `nonce` are pasted into the JSON text directly, because a JSON library
+ * would round such a large number.
  */
 function helloText(message: HelloMessage): string {
   assert(isNonce(message.nonce), 'a nonce is a whole number in decimal digits');
@@ -336,8 +343,8 @@ function readHello(value: JsonObject, nonce: string | null): Read<HelloMessage> 
     nonce,
   };
   // g[impl message.push]
-  // A `push` mode that this release does not know is treated as absent, so the link is eager and the peer is
-  // sent payloads.
+  // `push` says whether the peer wants whole payloads or only announcements. An unknown value is treated as
+  // absent, which means that the peer is sent whole payloads.
   if (push === 'version' || push === 'hello') hello.push = push;
   if (line !== undefined) hello.line = line;
   for (const flag of helloFlags) if (value[flag] === true) hello[flag] = true;
@@ -374,7 +381,10 @@ function readPeers(value: JsonObject): Read<PeersMessage> {
   return { ok: true, value: { type: 'peers', entries: read } };
 }
 
-/** Checks the form of an entry only. Code that uses an address decides whether it may be dialled. */
+/**
+ * Parses one entry of a `peers` message, and checks only its form. Whether an address may be dialled is
+ * decided later, by the code that uses it.
+ */
 function readPeerEntry(entry: Json): PeerEntry | null {
   if (!isObject(entry)) return null;
   const { fingerprint, addresses, names, last_seen } = entry;

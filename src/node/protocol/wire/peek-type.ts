@@ -8,9 +8,11 @@ import { isCapacity } from '../limits.ts';
 const backslash = 0x5c;
 
 /**
- * Returns the string under the top-level key `type`, or null if these bytes do not hold all of it in plain
- * ASCII. Other keys may come first, and their values may have a `type` of their own. So the scan skips
- * strings, and counts brackets to know when it is at the top level.
+ * Returns the value of the top-level key `type`. Returns null if the value is not complete within these
+ * bytes, or is not a plain ASCII string.
+ *
+ * Other keys may come first, and nested objects may have a `type` of their own. So the scan skips strings,
+ * and counts brackets to know when it is at the top level.
  */
 export function peekType(beginning: Uint8Array): string | null {
   let depth = 0;
@@ -56,8 +58,8 @@ const decoder = new TextDecoder();
 
 // g[impl capacity.lines]
 /**
- * Reads the `capacity` field that follows `type` in a payload's line. Undefined if the field is absent or
- * invalid.
+ * Reads the field `capacity`, the grove's size limit for payloads, from the start of a line. The field must
+ * directly follow `type`. Returns undefined if it is absent or invalid.
  */
 export function peekCapacity(beginning: Uint8Array): number | undefined {
   const bytes = Number(capacityHead.exec(decoder.decode(beginning.subarray(0, capacityHeadBytesMax)))?.[1]);

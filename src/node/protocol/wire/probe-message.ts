@@ -1,6 +1,6 @@
 /**
- * The message by which a node asks a linked peer for a new connection to itself, to test whether it can still
- * be reached. The peer's answer has the same form.
+ * With a `probe` message, a node tests whether it can still be reached. It asks a linked peer to open a new
+ * connection back to the node. The peer answers with a `probe` message that has the result.
  */
 import type { JsonObject } from '../types.ts';
 

@@ -1,7 +1,8 @@
 /**
- * The messages of `seedling-ctl run`. Each is either a request from the leader to a member, or the member's
- * answer, and travels along a route that the leader chooses. A request and its answer make up one turn. The
- * conversation is between the command line and the member's root helper, and the nodes only forward it.
+ * The messages of `seedling-ctl run`, which runs a command on a member. Each is either a request from the
+ * leader or the member's answer, and travels along a route that the leader chooses. A request and its answer
+ * make up one turn. The real endpoints are `seedling-ctl` and the helper program that runs as root on the
+ * member. The nodes only forward the messages.
  */
 import { fingerprintOfKey, isPublicKey } from '../crypto/keys.ts';
 import {
@@ -19,13 +20,16 @@ import { isRoute } from './diagnosis.ts';
 
 /** A node waits this long for the answer to a request of `seedling-ctl run`, and then forgets the request. */
 export const runAnswerMsMax = 60_000;
-/** The longest body of a message: 64 KiB of data with its header and seal, in base64. */
+/**
+ * The size limit of a message's body. It holds 64 KiB of data, plus a header and the overhead of encryption,
+ * in base64.
+ */
 export const runBodyCharactersMax = 88_064;
 export const runLineBytesMax = runBodyCharactersMax + 2_048;
 /**
- * The numbers of the special turns, where a turn is one request and its answer. `route` comes first, and
- * tests whether the member answers. `order` has the command. The turns that are numbered between `order` and
- * `stop` carry its input and output.
+ * The turns of a `run` exchange are numbered, and a turn is one request and its answer. These numbers have a
+ * fixed meaning. `route` comes first, and tests whether the member answers. `order` carries the command. The
+ * turns between `order` and `stop` carry the command's input and output.
  */
 export const runTurns = { route: 0, challenge: 1, order: 2, stop: 0xff_ff_ff_ff } as const;
 
@@ -81,8 +85,8 @@ export function isRunByAuthor(message: RunMessage, verifier: Pick<PayloadVerifie
 }
 
 /**
- * The encryption context with which the leader seals the command (the order) for the member, so that no hub
- * on the route can read it.
+ * Returns the context for encrypting a command (an order). The leader encrypts the command for the member, so
+ * that no hub on the route can read it.
  */
 export function orderContext(turn: RunTurn) {
   return { info: utf8Bytes(`grove run 1 ${keyOfTurn(turn)}`) };

@@ -1,7 +1,7 @@
 /**
- * The messages that are not part of gossip. A link's wire actor sends each of them directly to the actor that
- * handles its type, as the event `TYPE.heard`. A row of the table gives a message its parser, its length
- * limit, and the name of its actor. A node without that actor drops the message.
+ * The messages that are not part of gossip. The actor that reads a link sends each of them directly to the
+ * actor that handles its type, as the event `TYPE.heard`. For each type, the table `sideMessages` has the
+ * parser, the length limit, and the name of the handling actor. A node without that actor drops the message.
  */
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { readEnrolment } from '../joining/passed-enrolment.ts';
@@ -18,7 +18,7 @@ interface Row {
    * is one that only a later release knows.
    */
   readonly read: (value: JsonObject) => object | 'unknown' | null;
-  /** The fields that the error text for a malformed message names as possibly wrong, or null to name none. */
+  /** The fields that may be wrong in a malformed message, as text for the error. Null leaves them out. */
   readonly fields: string | null;
   readonly lineBytesMax: number;
 }

@@ -1,17 +1,19 @@
 /**
- * Decides when received data is acknowledged. The acknowledgement of a single datagram travels with the next
- * packet to the peer, or alone after 10 to 20 ms. RFC 9000 allows a delay of 25 ms (`max_ack_delay`, section
- * 18.2) and asks for an acknowledgement of every second packet (section 13.2.2).
+ * Decides when received QUIC data is acknowledged. If only one datagram has arrived, its acknowledgement is
+ * delayed. It goes out with the next packet to the peer, or by itself after 10 to 20 ms. RFC 9000 allows a
+ * delay of 25 ms (`max_ack_delay`, section 18.2), and asks for an acknowledgement of every second packet
+ * (section 13.2.2).
  */
 import type { TransportTimers } from '../timers.ts';
 
 /**
- * Delayed acknowledgements leave at multiples of this interval, so that one wake-up serves all connections.
+ * Delayed acknowledgements are sent at multiples of this interval, so that one wake-up serves all
+ * connections.
  */
 const gridMs = 10;
 
 export class Acknowledgement {
-  /** Datagrams with stream data that arrived since this side last sent a packet. */
+  /** How many datagrams with stream data have arrived since this side last sent a packet. */
   #received = 0;
   /** Something besides an acknowledgement has to be sent, such as stream data or a close. */
   #hasWords = false;
@@ -21,15 +23,15 @@ export class Acknowledgement {
    */
   #timer: unknown = null;
   /**
-   * Whether received data was acknowledged before. The first acknowledgement is never delayed, because the
-   * end of the TLS handshake leaves in the same packet.
+   * True once some received data has been acknowledged. The first acknowledgement is never delayed, because
+   * its packet also carries the end of the TLS handshake.
    */
   #hasBegun = false;
 
   readonly #timers: TransportTimers;
   readonly #due: () => void;
 
-  /** `due` is called when a delayed acknowledgement has to leave. */
+  /** `due` is called when it is time to send a delayed acknowledgement. */
   constructor(timers: TransportTimers, due: () => void) {
     this.#timers = timers;
     this.#due = () => {
@@ -58,7 +60,10 @@ export class Acknowledgement {
     this.cancel();
   }
 
-  /** Whether the connection has only the acknowledgement of one datagram to send. */
+  /**
+   * Whether the acknowledgement may be delayed. It may if exactly one datagram is unacknowledged, and there
+   * is nothing else to send.
+   */
   get mayWait(): boolean {
     return this.#hasBegun && !this.#hasWords && this.#received === 1;
   }

@@ -1,13 +1,16 @@
 /**
- * Makes a UDP socket send from the machine's lasting (not temporary) IPv6 address. By default, a socket bound
- * to `::` sends from a temporary privacy address if the machine has one. A peer that has dialled the lasting
- * address drops answers from any other address, and so does its firewall. Node has no function to change the
- * preference.
+ * Makes a UDP socket send from the machine's permanent IPv6 address. By default, a socket bound to `::` sends
+ * from a temporary privacy address if the machine has one. But a peer that has dialled the permanent address
+ * drops answers from any other address, and so does its firewall. This file calls the C library, because Node
+ * has no function to choose the source address in this way.
  */
 import { readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 
-/** Linux's numbers: `IPV6_ADDR_PREFERENCES` and `IPV6_PREFER_SRC_PUBLIC` of RFC 5014. */
+/**
+ * The values of Linux's constants `AF_INET6` and `IPPROTO_IPV6`, and of `IPV6_ADDR_PREFERENCES` and
+ * `IPV6_PREFER_SRC_PUBLIC` from RFC 5014.
+ */
 const family6 = 10;
 const levelIpv6 = 41;
 const optionPreferences = 72;
@@ -16,9 +19,9 @@ const addressBytes = 28;
 
 // t[impl listen.dialable]
 /**
- * Makes the sockets on a port prefer the lasting source address. Node does not reveal a socket's descriptor,
- * so this sets the option on each IPv6 socket of the process with that port. Throws on a system that does not
- * support this.
+ * Makes the IPv6 sockets on `port` send from the machine's permanent address instead of a temporary one. Node
+ * does not reveal a socket's file descriptor, so this searches all descriptors of the process for sockets
+ * with that port. Throws on a system that does not support this.
  */
 export function preferLastingSource(port: number): void {
   const library = (createRequire(import.meta.url)('koffi') as typeof import('koffi')).load(null);

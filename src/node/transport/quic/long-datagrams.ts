@@ -2,30 +2,31 @@
  * Detects that the path to a peer drops long datagrams, although short ones still arrive.
  *
  * A tunnel or a router can begin to drop long datagrams after the handshake. Keep-alives are short and still
- * pass, so the connection stays open, but no payload arrives. QUIC cannot adapt, because its datagram limit
- * is already the smallest that it allows.
+ * pass, so the connection stays open, but no payload arrives. QUIC cannot adapt, because we already use the
+ * lowest datagram limit that it allows.
  *
- * Quiche counts lost bytes, but does not say which datagrams arrived. So once a long datagram has been sent,
- * time is divided into periods, and the bytes lost in each period are compared with the bytes sent. A slow
- * line with a short queue loses over half of the bytes, and a line that is down for a moment loses all of
- * them in one period. Only a path that drops long datagrams loses nearly all bytes in consecutive periods.
+ * The QUIC library (quiche) counts lost bytes, but does not say which datagrams arrived. So once a long
+ * datagram has been sent, time is divided into periods, and the bytes lost in each period are compared with
+ * the bytes sent. A slow network with a short queue loses over half of the bytes. A brief outage loses all of
+ * them, but only in one period. Only a path that drops long datagrams loses nearly all bytes in consecutive
+ * periods.
  *
- * QUIC learns of a loss only when the peer acknowledges a later datagram. So after repeated time-outs, a
- * retransmission begins with a short datagram (a probe), which the peer can acknowledge. A period is judged
- * only when quiche reports a new loss.
+ * A period is judged only when quiche reports a new loss, and quiche notices a loss only when the peer
+ * acknowledges a later datagram. So after repeated time-outs, a retransmission begins with a short datagram
+ * (a probe), which can get through and be acknowledged.
  */
 
 /**
- * The longest datagram that counts as short. Every IPv4 path carries packets of 576 bytes (RFC 791), which
- * leaves this much beside the headers.
+ * The longest datagram that counts as short. Every IPv4 path carries packets of 576 bytes (RFC 791), and this
+ * size leaves room for the IP and UDP headers.
  */
 const shortBytesMax = 500;
 /** The size of a probe datagram, which has room for a header and a few bytes of data. */
 export const probeBytes = 100;
 /**
- * After this many retransmission time-outs, a short datagram is sent as a probe. Fewer time-outs come from
- * ordinary packet loss. Probing earlier would harm a line that is merely lossy, because a probe splits the
- * data into more datagrams.
+ * After this many retransmission time-outs, a short datagram is sent to test whether short ones still get
+ * through (a probe). Ordinary packet loss can cause one or two time-outs. Probing that early would slow down
+ * a network that is merely lossy, because a probe splits the data into more datagrams.
  */
 const timeoutsBeforeProbe = 3;
 /**
@@ -36,8 +37,8 @@ const timeoutsBeforeProbe = 3;
 const lostShareMin = 0.8;
 const badPeriodsMin = 2;
 /**
- * If quiche reports no further loss, a measuring period is abandoned after this many times its normal length,
- * unless retransmissions are still waiting for an answer.
+ * A measuring period normally ends when quiche reports a loss. Without such a report, the period is abandoned
+ * after this many times its normal length, unless retransmissions keep timing out.
  */
 const overdueFactor = 3;
 
@@ -56,8 +57,9 @@ export class LongDatagrams {
   readonly #nowMs: () => number;
   #countedLostBytes = 0;
   /**
-   * The number of retransmission time-outs in this measuring period since quiche last reported lost bytes. A
-   * keep-alive from the peer does not reset the count, because it does not answer a retransmission.
+   * The number of retransmission time-outs since quiche last reported lost bytes, within the current
+   * measuring period. A keep-alive from the peer does not reset the count, because it does not show that a
+   * retransmission has arrived.
    */
   #timeouts = 0;
   /**
@@ -66,9 +68,9 @@ export class LongDatagrams {
    */
   #period: Period | null = null;
   /**
-   * True if QUIC's timer has fired and the connection has not tried to send since. This counts as a
-   * retransmission time-out only if a datagram is then sent. The timer can fire before quiche has anything to
-   * do, because quiche rounds its delay down to whole milliseconds.
+   * True from the moment that QUIC's timer fires until the connection next tries to send. The firing counts
+   * as a retransmission time-out only if a datagram is then sent. If none is, the timer may just have fired
+   * too early, because quiche rounds its delays down to whole milliseconds.
    */
   #hasTimerFired = false;
   areDropped = false;
@@ -104,7 +106,10 @@ export class LongDatagrams {
     this.#hasTimerFired = true;
   }
 
-  /** Called for each datagram from the peer. Counts new losses, and judges the period once it is over. */
+  /**
+   * Called for each datagram from the peer. Counts newly lost bytes. When the measuring period is over,
+   * checks whether nearly all of its bytes were lost.
+   */
   heard(): void {
     const period = this.#period;
     if (period === null) return;
@@ -124,8 +129,8 @@ export class LongDatagrams {
     }
     this.#timeouts = 0;
     this.#countedLostBytes += lostBytes;
-    // Cap the lost bytes at the sent ones. Otherwise losses of datagrams from before the period would hide
-    // later progress.
+    // Never count more bytes as lost than were sent in this period. Quiche may report losses of datagrams
+    // from an earlier period, and those would hide that later datagrams got through.
     period.lostBytes = Math.min(period.sentBytes, period.lostBytes + lostBytes);
     if (nowMs - period.sinceMs < this.#periodMs) return;
     const isBad = period.lostBytes > period.sentBytes * lostShareMin;

@@ -1,4 +1,7 @@
-/** The only file that imports the quiche binding. All other code uses the names that it exports. */
+/**
+ * The only file that imports the native binding of quiche, the QUIC library. All other code imports quiche
+ * from here.
+ */
 import { quiche } from '@matrixai/quic/native/index.js';
 import type { Config, Connection, Header, Host, RecvInfo } from '@matrixai/quic/native/types.js';
 

@@ -3,8 +3,8 @@
 /** Length of the connection ids we choose. */
 export const connectionIdBytes = 16;
 /**
- * The minimum size of a client's first datagram. Our stateless answers are never longer, which prevents
- * amplification attacks.
+ * The minimum size of a client's first datagram. Our replies to an unverified address (Retry and version
+ * negotiation packets) are never longer than this, which prevents amplification attacks.
  */
 export const initialDatagramBytesMin = 1_200;
 
@@ -12,7 +12,7 @@ const connectionIdBytesMax = 20;
 const longHeaderBit = 0x80;
 
 interface PacketHeader {
-  /** Connection id the packet is addressed to, as a map key. */
+  /** The packet's destination connection id, as a string that can be used as a map key. */
   readonly destination: string;
   /** Whether the packet has a long header. Only such a packet can start a connection. */
   readonly long: boolean;

@@ -1,8 +1,9 @@
 /**
- * The QUIC carrier. It has one UDP socket per listen address, which every protocol and every dial shares.
- * Datagrams are routed by their connection id. A datagram with an unknown id may start a handshake, once it
- * has passed version negotiation, the stateless retry and the limits. Until then, no state is kept for its
- * sender.
+ * Makes and accepts QUIC connections. There is one UDP socket per listening address, which all protocols and
+ * all dials share. Datagrams are routed by their connection id.
+ *
+ * A datagram with an unknown id may start a handshake. First it has to pass version negotiation, the
+ * handshake limits and, under load, a Retry. Until then, no state is kept for its sender.
  */
 import { randomBytes } from 'node:crypto';
 import { orElse } from '../../../support/files/index.ts';
@@ -24,8 +25,8 @@ import { createRetryTokens, type RetryTokens } from './retry-tokens.ts';
 import { bindUdpSocket, type Remote, type UdpReceiver, type UdpSocket } from './udp-socket.ts';
 
 /**
- * Limit of cached configurations, one for each protocol that this program dials. More would be a programming
- * error.
+ * The most client configurations that are cached. There is one for each protocol that this program dials, so
+ * only a programming error could reach the limit.
  */
 const clientConfigsMax = 16;
 
@@ -35,13 +36,15 @@ export class QuicCarrier implements Carrier, UdpReceiver {
   readonly #gate: Gate;
   readonly #tokens: RetryTokens;
   readonly #sockets = new Map<string, UdpSocket>();
-  /** The connections, by each connection id that their packets may be addressed to. */
+  /**
+   * The connections, keyed by connection id. A connection is listed under every id that its packets may have.
+   */
   readonly #routes = new Map<string, QuicWire>();
   readonly #clientConfigs = new Map<string, NativeConfig>();
   #serverConfig: NativeConfig | null = null;
   /**
-   * The socket that was released last. Its connections move to the next socket that is bound, if that has the
-   * same port.
+   * The socket that `release` closed most recently. If the next socket is bound to the same port, it takes
+   * over the connections of the closed one.
    */
   #released: UdpSocket | null = null;
 
@@ -65,7 +68,7 @@ export class QuicCarrier implements Carrier, UdpReceiver {
   }
 
   async release({ text }: ListenAddress): Promise<void> {
-    // The closed socket stays in the table, because a dial that is under way may still name it.
+    // Keep the closed socket in `#sockets`, because a dial in progress may still look it up as its source.
     this.#released = this.#sockets.get(text) ?? null;
     await this.#released?.close();
   }
@@ -108,7 +111,10 @@ export class QuicCarrier implements Carrier, UdpReceiver {
     else if (header.long) this.#consider(socket, datagram, socketHost, port);
   }
 
-  /** Handles a long-header packet of an unknown connection. Drops packets that cannot start one. */
+  /**
+   * Handles a long-header packet that belongs to no known connection. The packet may start a new handshake,
+   * get a Retry or version negotiation packet in reply, or be dropped.
+   */
   #consider(socket: UdpSocket, datagram: Buffer, socketHost: string, port: number): void {
     if (this.#serverConfig === null || this.#gate.isClosed || datagram.length < initialDatagramBytesMin)
       return;
@@ -189,17 +195,22 @@ export class QuicCarrier implements Carrier, UdpReceiver {
   }
 }
 
-/** The local address for quiche: always the same, so that quiche never sees a migration. */
+/**
+ * Returns the local address to report to quiche. It is always the wildcard address, because quiche would
+ * treat a change of address as a connection migration.
+ */
 function localEnd(socket: UdpSocket, remote: Remote): { readonly host: string; readonly port: number } {
   return { host: remote.host.includes(':') ? '::' : '0.0.0.0', port: socket.address.port };
 }
 
-/** Sends one stateless packet, which is never longer than the datagram it answers. */
+/**
+ * Replies to a client without keeping any state for it. The reply is never longer than the client's datagram.
+ */
 function reply(socket: UdpSocket, remote: Remote, write: (out: Uint8Array) => number): void {
   const out = Buffer.alloc(initialDatagramBytesMin);
   try {
     socket.send(out.subarray(0, write(out)), remote);
   } catch {
-    // If quiche cannot build an answer to the header, the packet is dropped.
+    // Quiche could not build a reply for this packet's header, so drop the packet.
   }
 }

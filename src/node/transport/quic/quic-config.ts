@@ -1,6 +1,6 @@
 /**
- * The configuration of quiche: mutual TLS that checks only the signature, finite flow-control windows, and no
- * connection migration.
+ * Configures quiche, the QUIC library. Both sides prove their keys with TLS, flow-control windows are finite,
+ * and connection migration is off.
  */
 import type { Identity } from '../identity.ts';
 import type { TransportLimits } from '../limits.ts';
@@ -10,8 +10,8 @@ import { type NativeConfig, quiche } from './native.ts';
 const datagramBytesAcceptedMax = 65_527;
 
 /**
- * The configuration for accepted connections. Protocols and their stream limits are filled in as they
- * register.
+ * The configuration for inbound connections. The caller adds the names and the stream limit of the registered
+ * protocols.
  */
 export function serverConfig(identity: Identity, limits: TransportLimits): NativeConfig {
   const config = commonConfig(identity, limits);
@@ -19,7 +19,7 @@ export function serverConfig(identity: Identity, limits: TransportLimits): Nativ
   return config;
 }
 
-/** The configuration for dials that offer one protocol. */
+/** The configuration for outbound connections that use the protocol `alpn`. */
 export function clientConfig(identity: Identity, limits: TransportLimits, alpn: string): NativeConfig {
   const config = commonConfig(identity, limits);
   config.setApplicationProtos([alpn]);
@@ -48,10 +48,10 @@ function commonConfig(identity: Identity, limits: TransportLimits): NativeConfig
   config.setMaxRecvUdpPayloadSize(datagramBytesAcceptedMax);
   config.setDisableActiveMigration(true);
   // t[impl flow.congestion]
-  // Use BBR for congestion control. It reacts to the measured delivery rate and not to loss, and random loss
-  // on a mobile line is no sign of congestion.
+  // Use BBR for congestion control, because it reacts to the measured delivery rate and not to packet loss.
+  // On a mobile network, packets are often lost without any congestion.
   config.setCcAlgorithmName('bbr');
-  // Datagrams leave when they are made: there is no timer fine enough to pace them.
+  // Send each datagram as soon as it is made, because Node's timers are too coarse for pacing.
   config.enablePacing(false);
   return config;
 }

@@ -18,17 +18,23 @@ export interface QuicWireOptions {
   readonly native: NativeConnection;
   readonly socket: UdpSocket;
   readonly remote: Remote;
-  /** The constant local end of the path, as it was given to quiche. */
+  /** The local address that quiche was given for this connection. It never changes. */
   readonly local: NativeHost;
   readonly limits: TransportLimits;
   readonly timers: TransportTimers;
-  /** Called with the error code when the system refuses to send to the peer's address. Only dials have it. */
+  /**
+   * Called with the error code when the system refuses to send to the peer's address. It is set only for
+   * outbound connections.
+   */
   readonly unreachable?: ((code: string) => void) | undefined;
-  /** The connection has ended and its ids can be reused. */
+  /** Called when the connection has ended, so that its connection ids can be reused. */
   gone(): void;
 }
 
-/** Shared by all connections: quiche writes each packet here, and a copy of its exact length is sent. */
+/**
+ * A scratch buffer that all connections share. Quiche writes each outgoing packet here, and the packet is
+ * then copied into a buffer of its own and sent.
+ */
 const packet = Buffer.alloc(65_535);
 
 /**
@@ -47,12 +53,12 @@ export class QuicWire implements Wire, StreamWire {
   readonly #receiveInfo: NativeReceiveInfo;
   readonly #acknowledgement: Acknowledgement;
   readonly #long: LongDatagrams;
-  /** The part of `packet` that one datagram may fill. */
+  /** The start of the shared buffer `packet`, cut to the size limit of one datagram. */
   readonly #room: Uint8Array;
   #events: WireEvents | null = null;
   /**
-   * An error that occurred while a timer sent a delayed acknowledgement. The next call of `tidy` throws it,
-   * which closes the connection.
+   * An error that occurred while a timer sent a delayed acknowledgement. It is kept until the connection next
+   * calls `tidy`, which throws it. That closes the connection.
    */
   #failure: { readonly error: unknown } | null = null;
   #heardAt: number;
@@ -81,8 +87,8 @@ export class QuicWire implements Wire, StreamWire {
   }
 
   /**
-   * Moves the wire to the socket `to` if it uses the socket `from`. Both have the same port, so the peer
-   * notices nothing.
+   * Moves this connection to the socket `to`, if it currently uses the socket `from`. Both sockets have the
+   * same port, so the peer notices nothing.
    */
   changeSocket(from: UdpSocket, to: UdpSocket): void {
     const { socket, remote } = this.#options;
@@ -117,13 +123,14 @@ export class QuicWire implements Wire, StreamWire {
     if (this.#events === null || port !== remote.port || socketHost !== remote.socketHost) return;
     try {
       this.#native.recv(datagram, this.#receiveInfo);
-      // Count the datagram towards a delayed acknowledgement if it made data readable, or if an
-      // acknowledgement is already waiting. A datagram that follows a lost one makes nothing readable, so it
-      // is acknowledged at once.
+      // The acknowledgement of this datagram can be delayed only if the datagram is counted here. Count it if
+      // it made data readable, or if a delayed acknowledgement is already pending. A datagram that follows a
+      // lost one makes nothing readable, so it is acknowledged at once.
       if (this.#acknowledgement.isWaiting || this.#native.isReadable()) this.#acknowledgement.received();
     } catch {
-      // Quiche has noted the error and is closing the connection. The connection's next `attend` sends the
-      // close message, and reads from quiche why it closed.
+      // Quiche has recorded the error and is closing the connection. Do not delay the next packet, because it
+      // is the close message. The connection's next call of `attend` sends it, and asks quiche for the
+      // reason.
       this.#acknowledgement.hasWords();
     }
     this.#heardAt = timers.monotonicMs();
@@ -131,9 +138,9 @@ export class QuicWire implements Wire, StreamWire {
     // `heldBytes` estimates the stream data that has arrived but cannot be read yet. Count only datagrams
     // that are over half full, because after the handshake only stream data makes them so long.
     if (datagram.length * 2 > limits.datagramBytesMax) this.heldBytes += datagram.length;
-    // Report the datagram for `onWorn`, which limits the memory that a connection accumulates. A short
-    // datagram counts as a full one, because quiche keeps a record of each acknowledgement until the peer
-    // confirms it.
+    // Add the datagram to the byte count of `onWorn`, which limits how much memory a connection can
+    // accumulate. A short datagram counts as a full one, because it costs memory too: quiche keeps a record
+    // of each acknowledgement until the peer confirms it.
     this.#events.heard(Math.max(datagram.length, limits.datagramBytesMax));
     // t[impl flow.lone-datagram]
     // Handle a single short datagram at once. A full datagram is usually followed by more, so read those
@@ -154,7 +161,7 @@ export class QuicWire implements Wire, StreamWire {
   }
 
   admitted(): void {
-    // There is nothing to start, because quiche buffers received stream data until it is read.
+    // Nothing needs to be done here, because quiche buffers received stream data until it is read.
   }
 
   peer(): WirePeer | null {
@@ -167,8 +174,8 @@ export class QuicWire implements Wire, StreamWire {
   pump(handshaking: boolean): boolean {
     const { socket, remote, limits, unreachable } = this.#options;
     // t[impl flow.acknowledged]
-    // Delay the acknowledgement only when all sent data is acknowledged. Otherwise quiche may hold more data
-    // that can leave now.
+    // Delay our acknowledgement only if the peer has acknowledged everything that we sent. Otherwise quiche
+    // may have more data that is ready to be sent now.
     if (!handshaking && this.#acknowledgement.mayWait && this.isDelivered()) {
       this.#acknowledgement.wait();
       return false;
@@ -178,8 +185,8 @@ export class QuicWire implements Wire, StreamWire {
     this.#acknowledgement.sent();
     for (let count = 0; count < limits.datagramsPerTurnMax; count += 1) {
       const made = this.#native.send(this.#long.isProbeDue ? packet.subarray(0, probeBytes) : this.#room);
-      // Watch for dropped long datagrams only after the handshake, whose packets cannot be shortened. Stream
-      // data from the peer shows that both sides have finished it.
+      // Watch for dropped long datagrams only after the handshake, because handshake packets cannot be
+      // shortened. Once stream data has arrived from the peer, both sides have finished the handshake.
       if (this.#hasStreamData) this.#long.sent(made?.[0] ?? 0);
       if (made === null) return false;
       const datagram = Buffer.allocUnsafe(made[0]);
@@ -197,8 +204,8 @@ export class QuicWire implements Wire, StreamWire {
   }
 
   /**
-   * Sends the kept datagram again if data is still unacknowledged. A peer that gets both copies discards the
-   * second by its packet number (RFC 9000, section 12.3).
+   * If some data is still unacknowledged, resends the datagram that `keepNextDatagram` saved. A peer that
+   * gets both copies discards the second by its packet number (RFC 9000, section 12.3).
    */
   readonly #repeat = (): void => {
     const kept = this.#kept;
@@ -208,8 +215,9 @@ export class QuicWire implements Wire, StreamWire {
   };
 
   /**
-   * Whether the peer has acknowledged all sent data. Quiche does not report this directly. But while data is
-   * unacknowledged, its next timer is the retransmission timer, which is much earlier than the idle time-out.
+   * Whether the peer has acknowledged all sent data. Quiche does not report this directly, so it is inferred
+   * from quiche's next timer. While data is unacknowledged, that is the retransmission timer, which is due
+   * much sooner than the idle time-out.
    */
   isDelivered(): boolean {
     const timeout = this.#native.timeout();
@@ -222,8 +230,8 @@ export class QuicWire implements Wire, StreamWire {
   }
 
   /**
-   * If the peer has closed the connection or fallen silent, the state is `over` at once. The state `ending`
-   * only serves to repeat our close message, and such a peer is not waiting for one.
+   * Returns `ending` while we may still have to repeat our close message. If the peer has closed the
+   * connection or fallen silent, it is not waiting for that message, so the state is `over` at once.
    */
   state(): 'alive' | 'ending' | 'over' {
     if (this.#isSilent || this.#native.isClosed()) return 'over';
@@ -249,8 +257,8 @@ export class QuicWire implements Wire, StreamWire {
 
   // t[impl idle.timeout]
   /**
-   * The time left until the idle time-out, counted from the peer's last datagram. Quiche's own time-out would
-   * end too late, because it restarts when quiche sends a keep-alive (RFC 9000, section 10.1).
+   * The time left until the idle time-out, counted from the peer's last datagram. Quiche's own idle timer
+   * would fire too late, because it restarts when quiche sends a keep-alive (RFC 9000, section 10.1).
    */
   #silenceLeftMs(): number {
     const { limits, timers } = this.#options;
@@ -301,19 +309,23 @@ export class QuicWire implements Wire, StreamWire {
   // t[impl flow.full-datagrams]
   /**
    * Returns how many of `length` bytes to hand to quiche now. If they do not all fit into the send window,
-   * the amount is rounded down to whole datagrams. Otherwise quiche would fill the rest of the window with a
-   * short datagram, whose acknowledgement frees room for only another short one. On a slow line most
-   * datagrams would end up short.
+   * the amount is rounded down to whole datagrams.
+   *
+   * Without the rounding, quiche would fill the rest of the window with a short datagram. When that is
+   * acknowledged, there is room only for another short one. On a slow network, most datagrams would end up
+   * short.
    */
   #lengthToSend(id: number, length: number): number {
     const perDatagram = this.#options.limits.datagramBytesMax - datagramOverheadBytes;
-    // Hold nothing back when no data is in flight, because no acknowledgement would come to widen the window.
+    // Do not round down when no data is in flight, because no acknowledgement would come to make room for the
+    // remaining bytes.
     if (length <= perDatagram || this.isDelivered()) return length;
     try {
       const capacity = this.#native.streamCapacity(id);
       return capacity >= length ? length : capacity - (capacity % perDatagram);
     } catch {
-      // The stream is new, or broken. Sending opens it, or reports the error.
+      // Quiche does not know the stream, which is either new or broken. The caller's attempt to send will
+      // open a new stream, or report the error of a broken one.
       return length;
     }
   }
@@ -339,8 +351,8 @@ export class QuicWire implements Wire, StreamWire {
   }
 
   /**
-   * Sends a delayed acknowledgement. The connection is woken only if other frames were sent with it or are
-   * still waiting, or if sending failed.
+   * Sends a delayed acknowledgement. Normally the connection has nothing more to do. It is woken up only if
+   * sending failed, or if other frames were sent too or are still waiting to be sent.
    */
   #acknowledge(): void {
     try {
@@ -351,10 +363,12 @@ export class QuicWire implements Wire, StreamWire {
     this.#events?.changed('now');
   }
 
-  /** Shutting down a finished direction of the stream is not an error. */
+  /**
+   * Aborts the reading or the writing side of a stream. It is not an error if that side has already finished.
+   */
   #shutDown(id: number, side: (typeof quiche.Shutdown)[keyof typeof quiche.Shutdown], code: number): void {
-    // Send a delayed acknowledgement first, in a packet of its own. If it shared a packet with the stream's
-    // reset, the peer's quiche would drop the stream and lose the reset's error code.
+    // If a delayed acknowledgement is pending, send it first, in a packet of its own. If it shared a packet
+    // with the stream's reset, the peer's quiche would drop the stream and lose the reset's error code.
     if (this.#acknowledgement.isWaiting) {
       this.#acknowledgement.hasWords();
       this.pump(false);
@@ -363,7 +377,7 @@ export class QuicWire implements Wire, StreamWire {
     try {
       this.#native.streamShutdown(id, side, code);
     } catch {
-      // Quiche has already forgotten the stream.
+      // The stream has finished and quiche has forgotten it, so there is nothing to shut down.
     }
   }
 }

@@ -1,8 +1,10 @@
 /**
- * The tokens of the stateless retry. A client that sends one back proves that it can receive at the address
- * that it claims. A token holds its expiry time and the connection id that the client chose first. Its MAC
- * covers both, as well as the client's address and port and the id that we answered with. Tokens are not
- * stored, and a restart makes all earlier ones invalid.
+ * Creates and checks the tokens in QUIC Retry packets. A client that sends a token back proves that it can
+ * receive packets at its source address.
+ *
+ * A token contains its expiry time and the client's original connection id. Its MAC covers those two values,
+ * the client's address and port, and the new connection id in our Retry packet. Tokens are not stored, and a
+ * restart makes all earlier ones invalid.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 
@@ -36,8 +38,8 @@ export function createRetryTokens(options: { readonly lifeMs: number; monotonicM
       return Buffer.concat([macOf(source, body), body]);
     },
     /**
-     * The connection id that the client chose first; null when the token is forged, belongs to another
-     * client, or has expired.
+     * Checks a token, and returns the client's original connection id from it. Returns null if the token is
+     * forged, belongs to another client, or has expired.
      */
     verify: (source: TokenSource, token: Uint8Array): Uint8Array | null => {
       if (token.length <= macBytes + deadlineBytes) return null;

@@ -1,6 +1,7 @@
 /**
- * A bound UDP socket. A datagram that cannot be sent is treated as lost. Only a dial gets the system's error
- * code, through `sendReporting`. IPv4 addresses on a dual-stack socket are reported as IPv4.
+ * A bound UDP socket. A datagram that cannot be sent is normally treated as lost. Dials need to know why
+ * sending failed, so they use `sendReporting`, which reports the system's error code. IPv4 addresses on a
+ * dual-stack socket are reported as IPv4.
  */
 
 import { createSocket, type Socket } from 'node:dgram';
@@ -12,9 +13,11 @@ import { preferLastingSource } from './lasting-source.ts';
 /** The size of the socket's buffers, with room for bursts of many connections. The system may grant less. */
 const socketBufferBytes = 4 * 1_048_576;
 
-/** The remote address of a datagram in all the forms that the carrier needs. */
+/** The address of a peer, both in canonical form and in the form that the socket uses. */
 export interface Remote {
-  /** Canonical IP literal without brackets; IPv4 even on a dual-stack socket. */
+  /**
+   * The IP address in canonical form, without brackets. An IPv4 address is never in IPv4-mapped form here.
+   */
   readonly host: string;
   readonly port: number;
   /** The host as the socket needs it, with IPv4 in mapped form on a dual-stack socket. */
@@ -28,9 +31,9 @@ export interface UdpSocket extends ListenAddress {
    * called synchronously.
    */
   sendReporting(datagram: Uint8Array, to: Remote, failed: (code: string) => void): void;
-  /** Number of datagrams that wait for the operating system. */
+  /** The number of outgoing datagrams that the operating system has not taken yet. */
   queued(): number;
-  /** Builds the forms of a peer's address that this socket needs. */
+  /** Converts a peer's IP address and port to a `Remote` that this socket can send to. */
   remote(host: string, port: number): Remote;
   close(): Promise<void>;
 }
@@ -50,8 +53,8 @@ export async function bindUdpSocket(
   const socket = createSocket({
     type: family === 4 ? 'udp4' : 'udp6',
     ipv6Only: family === 6 && !wanted.dualStack,
-    // Skip the resolver, because all addresses are IP literals. A datagram then leaves in the same turn in
-    // which it is sent.
+    // Skip the resolver, because all addresses are IP literals. Without that asynchronous step, `send` hands
+    // a datagram to the system in the same turn of the event loop.
     lookup: (host, _options, found) => found(null, host, family),
   });
   const listening = once(socket, 'listening');

@@ -1,6 +1,7 @@
 /**
- * The frames inside a TLS connection. Each has a head of seven bytes (kind, stream, length of the body) in
- * network order. They replace the frames of QUIC for TCP. docs/spec/transport.md has the table.
+ * The frames that are sent inside a TLS connection over TCP. They do the job that QUIC's own frames do over
+ * UDP. Each has a header of seven bytes in network byte order: its kind, its stream, and the length of its
+ * body. docs/spec/transport.md lists the kinds.
  */
 
 // t[impl carrier.frames]
@@ -31,7 +32,7 @@ export const frameBodyBytesMax = 65_535;
 /** The longest body of a frame that carries no stream data. */
 const shortBodyBytesMax = 1_024;
 
-/** Encodes a frame. A body that is a number takes four bytes. */
+/** Encodes a frame. If `body` is a number, it is written as a 32-bit integer. */
 export function frame(kind: number, stream: number, body: Uint8Array | number | null = null): Uint8Array {
   const length = body === null ? 0 : typeof body === 'number' ? 4 : body.length;
   const bytes = Buffer.allocUnsafe(headBytes + length);
@@ -44,9 +45,11 @@ export function frame(kind: number, stream: number, body: Uint8Array | number | 
 }
 
 interface FrameReader {
-  /** A received piece of stream data. `ends` is true for the last piece of an `end` frame. */
+  /**
+   * Called with each piece of stream data as it arrives. `ends` is true for the last piece of an `end` frame.
+   */
   data(stream: number, bytes: Uint8Array, ends: boolean): void;
-  /** A complete frame of any kind that carries no stream data. */
+  /** Called with each complete frame other than `data` and `end`. */
   frame(kind: number, stream: number, body: Buffer): void;
 }
 
@@ -62,8 +65,8 @@ export class FrameSplitter {
   #ends = false;
 
   /**
-   * Passes the frames in the received bytes to `reader`. Returns how the peer broke the format, or null if it
-   * did not.
+   * Passes the frames in the received bytes to `reader`. Returns an error text if the peer violated the frame
+   * format, and null otherwise.
    */
   push(arrived: Buffer, reader: FrameReader): string | null {
     let bytes = this.#kept.length === 0 ? arrived : Buffer.concat([this.#kept, arrived]);

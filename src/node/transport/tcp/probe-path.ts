@@ -1,7 +1,7 @@
 /**
- * Tests whether the path to a node drops long packets. A node immediately ends a connection that begins with
- * anything but TLS, so the test sends a short or a long run of zeros. If the node ends the connection, the
- * first packet has arrived.
+ * Tests whether the path to a node drops long packets. The test makes TCP connections and sends zeros, a few
+ * on some connections and a full packet on others. A node immediately closes a connection that does not begin
+ * with TLS. So if a connection is closed, its first packet has arrived.
  */
 import { createConnection } from 'node:net';
 import { parseHostPort } from './proxy-tunnel.ts';
@@ -17,15 +17,15 @@ const tries = 4;
 const connectMs = 3_000;
 const shortAnswerMs = 3_000;
 /**
- * How long a long probe waits for its answer. That is enough for two retransmissions, and less than the
- * system takes to try shorter packets by itself.
+ * How long to wait for the answer to a long packet. The time is enough for two retransmissions. It ends
+ * before the operating system would retry with shorter packets by itself.
  */
 const longAnswerMs = (roundTripMs: number) => 1_000 + 7 * roundTripMs;
 
 // t[impl carrier.probe-path]
 /**
- * True when short packets are answered and long ones are not. False also for an address where nothing
- * answers.
+ * Resolves to true if the node answers short packets but not long ones. If it answers neither, the result is
+ * false.
  */
 export async function dropsLongPackets(address: string): Promise<boolean> {
   const to = parseHostPort(address);

@@ -1,6 +1,6 @@
 /**
- * A TCP connection through an HTTP proxy, by `CONNECT` (RFC 9110, section 9.3.6). The proxy sees only TLS
- * between two pinned keys.
+ * A TCP connection through an HTTP proxy, by `CONNECT` (RFC 9110, section 9.3.6). The proxy sees only
+ * encrypted traffic, because TLS runs end to end and the two nodes check each other's keys.
  */
 import { createConnection, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
@@ -30,8 +30,8 @@ const statusCharactersMax = 80;
 const endOfHeaders = '\r\n\r\n';
 
 /**
- * Reads `http://[USER:PASSWORD@]HOST:PORT`; null for anything else. Percent escapes are decoded. People also
- * paste passwords unescaped, so the last `@` ends the password.
+ * Parses `http://[USER:PASSWORD@]HOST:PORT`, and returns null for anything else. Percent escapes are decoded.
+ * People also paste passwords without escaping them, so a password may contain `@`, and ends at the last `@`.
  */
 export function parseProxy(text: string): HttpProxy | null {
   const [, user, password = '', authority = ''] =
@@ -48,8 +48,8 @@ export function decodePercent(text: string): string {
 }
 
 /**
- * Reads `ip:port`, `[ip]:port` or `name:port`; null for anything else, and for an address that names no
- * single host.
+ * Parses `ip:port`, `[ip]:port` or `name:port`. Returns null for anything else, and for an IP address that
+ * cannot be dialled, such as a multicast address or `0.0.0.0`.
  */
 export function parseHostPort(text: string): HostPort | null {
   const named = parseNamedAddress(text);
@@ -71,7 +71,9 @@ export class ProxyTunnel extends Duplex {
   readonly #lookUp = new AbortController();
   /** The proxy's answer so far; null once the tunnel is open. */
   #answer: Buffer | null = Buffer.alloc(0);
-  /** Where the head of the next response begins in the answer. */
+  /**
+   * The offset in `#answer` at which the next HTTP response begins. It is above 0 after an interim response.
+   */
   #headAt = 0;
 
   constructor({ credentials, ...proxy }: HttpProxy, to: HostPort) {
@@ -143,7 +145,7 @@ export class ProxyTunnel extends Duplex {
     const [, code, words = ''] = /^HTTP\/1\.[01] (\d{3})([^\r\n]*)/.exec(head) ?? [];
     if (end === -1 || code === undefined) this.#fail('does not answer in HTTP: check the option proxy');
     else if (code.startsWith('1')) {
-      // An interim response, such as `100 Continue`, precedes the real one (RFC 9110, section 15.2).
+      // Skip an interim response, such as `100 Continue`. The final one follows (RFC 9110, section 15.2).
       this.#headAt = end + endOfHeaders.length;
       this.#readResponse(answer);
     } else if (!code.startsWith('2'))

@@ -8,8 +8,8 @@ import { Socket } from 'node:net';
 import { orElse } from '../../../support/files/index.ts';
 
 /**
- * Every IPv4 path carries packets of 576 bytes (RFC 791). TCP's handshake announces this segment size, so the
- * peer keeps to it as well.
+ * The TCP segment size that fits into a packet of 576 bytes, which every IPv4 path carries (RFC 791). The
+ * size is announced in TCP's handshake, so it also limits the segments that the peer sends.
  */
 const segmentBytes = 536;
 
@@ -27,8 +27,9 @@ let open: OpenSocket | null | undefined;
 
 // t[impl carrier.short-segments]
 /**
- * Returns an unconnected socket with short segments, or null if the system cannot create one. The dial then
- * uses an ordinary socket. If the cause affects all sockets, the dial reports it from there.
+ * Returns an unconnected TCP socket with a small segment size, or null if the system cannot create one. The
+ * dial then uses an ordinary socket instead. No error is reported here. If the system cannot create any
+ * socket at all, the ordinary one fails too, and the dial reports that.
  */
 export function socketWithShortSegments(family: 4 | 6): Socket | null {
   if (open === undefined) open = load();
@@ -38,7 +39,7 @@ export function socketWithShortSegments(family: 4 | 6): Socket | null {
 
 function load(): OpenSocket | null {
   if (process.platform !== 'linux') return null;
-  // Do without short segments if koffi has no build for this platform.
+  // Return null if koffi, the package that calls the C library, has no build for this platform.
   return orElse(() => bind(createRequire(import.meta.url)('koffi') as typeof import('koffi')), null);
 }
 

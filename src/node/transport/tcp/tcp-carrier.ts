@@ -1,7 +1,7 @@
 /**
- * The TCP carrier: TLS 1.3 for machines without QUIC and networks without UDP, with the same certificates,
- * protocol names and ports. A completed TCP connection proves the client's address, so nothing like QUIC's
- * Retry packet is needed.
+ * Makes and accepts connections with TLS 1.3 over TCP, for machines without QUIC and networks that block UDP.
+ * It uses the same certificates, protocol names and ports as QUIC. A completed TCP connection proves the
+ * client's address, so nothing like QUIC's Retry packet is needed.
  */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, Socket } from 'node:net';
@@ -95,7 +95,8 @@ export class TcpCarrier implements Carrier {
       socket: raw,
       secureContext: this.#secureContext(),
       ALPNProtocols: [alpn],
-      // The certificate's key is checked by the trust gate. Its names, dates and issuer are ignored.
+      // Do not let Node verify the certificate, because its names, dates and issuer do not matter. The key in
+      // it is checked after the handshake.
       rejectUnauthorized: false,
     });
     raw.on('error', (error) => socket.destroy(error));

@@ -1,13 +1,13 @@
 /**
- * Streams inside one TLS connection, with flow control, so that a slow reader blocks only its own stream.
- * Every buffer has a limit, and a peer that exceeds one breaks the protocol.
+ * Multiplexes streams over one TLS connection. Each stream has its own flow control, so a slow reader blocks
+ * only its own stream. Every buffer has a limit, and it is a protocol error if the peer exceeds one.
  */
 import { ByteQueue } from '../byte-queue.ts';
 import type { TransportLimits } from '../limits.ts';
 import { StreamBroken, type StreamWire, serverBit, unidirectionalBit } from '../wire.ts';
 import { frame, frameBodyBytesMax, frameKinds } from './frames.ts';
 
-/** Initial flow-control windows of both sides. */
+/** The initial flow-control windows, for one stream and for the whole connection. Both sides use the same. */
 const streamWindowBytes = 1_048_576;
 const windowBytes = 4 * 1_048_576;
 /**
@@ -20,7 +20,7 @@ const idStep = 4;
 
 interface StreamState {
   readonly arrived: ByteQueue;
-  /** The buffer contains the end of the peer's data. */
+  /** True once the peer's last bytes on this stream have arrived, even if they have not been read yet. */
   hasEnd: boolean;
   /** The code with which the peer has reset its side of the stream, or null. */
   resetCode: number | null;
@@ -51,8 +51,9 @@ export class TcpStreams implements StreamWire {
   readonly #streams = new Map<number, StreamState>();
   readonly #readable = new Set<number>();
   /**
-   * For each kind of stream, the next id that the peer is expected to open. `#skipped` has the lower ids that
-   * the peer has left out so far, and may still open.
+   * Stream ids count up separately for each kind of stream (client or server, bidirectional or not). This map
+   * has the id that the peer should use next for each kind. If the peer jumps ahead, the ids in between go
+   * into `#skipped`, because it may still open them later.
    */
   readonly #nextIds = new Map<number, number>();
   readonly #skipped = new Set<number>();
@@ -143,15 +144,17 @@ export class TcpStreams implements StreamWire {
     return this.#openMax(this.#localBit, kindBit) - this.#countOpen(this.#localBit | kindBit);
   }
 
-  /** Bytes of a stream arrived. Returns how the peer broke the protocol, or null. */
+  /**
+   * Handles received stream data. Returns an error text if the peer violated the protocol, otherwise null.
+   */
   data(id: number, bytes: Uint8Array, ends: boolean): string | null {
     const stream = this.#streams.get(id) ?? this.#appeared(id);
     if (typeof stream === 'string') return stream;
     this.#receiveWindow -= bytes.length;
     if (this.#receiveWindow < 0) return 'more bytes than the window allows';
     if (stream === null || stream.isReadOver || stream.hasEnd) {
-      // Drop data that the peer sent before it learned of the reset, but credit it to the connection's
-      // window.
+      // The stream is no longer read, but the peer may have sent this data before it learned that. Drop the
+      // data, and count it as read, so that it does not use up the connection's flow-control window.
       this.#taken(bytes.length);
       return null;
     }
@@ -163,7 +166,10 @@ export class TcpStreams implements StreamWire {
     return null;
   }
 
-  /** A frame that concerns streams arrived. Returns how the peer broke the protocol, or null. */
+  /**
+   * Handles a received `window`, `streamWindow`, `stop` or `reset` frame. Returns an error text if the peer
+   * violated the protocol, otherwise null.
+   */
   frame(kind: number, id: number, body: Buffer): string | null {
     if (body.length < 4) return 'a frame without its number';
     const number = body.readUInt32BE(0);
@@ -195,16 +201,17 @@ export class TcpStreams implements StreamWire {
   }
 
   /**
-   * Handles a frame for an unknown stream. Returns the new stream, null for a stream that has ended, or a
-   * text that says how the peer broke the protocol.
+   * Handles a frame whose stream id is not in the table. If the peer is opening a new stream, returns that
+   * stream. Returns null if the stream has already ended, and an error text if the peer violated the
+   * protocol.
    */
   #appeared(id: number): StreamState | null | string {
     if ((id & serverBit) === this.#localBit) return null;
     const kind = id % idStep;
     const next = this.#nextIds.get(kind) ?? kind;
     if (id < next) return this.#skipped.delete(id) ? this.#add(id) : null;
-    // Allow twice the limit of open streams, because streams that the peer regards as finished still count
-    // here until their data has been read.
+    // Allow twice as many open streams as the limit says. A stream that the peer has finished no longer
+    // counts on the peer's side, but it still counts here until we have read its data.
     const max = 2 * this.#openMax(id & serverBit, id & unidirectionalBit);
     if (this.#countOpen(kind) >= max || (id - next) / idStep + this.#skipped.size >= max)
       return 'more streams than allowed';
@@ -256,8 +263,8 @@ export class TcpStreams implements StreamWire {
   }
 
   /**
-   * Counts bytes that have been read or dropped. Once they make up half of the window, a frame allows the
-   * peer to send as many again.
+   * Counts received bytes that have been read or dropped. When they add up to half of the connection's
+   * window, sends a `window` frame that allows the peer to send that many more bytes.
    */
   #taken(bytes: number): void {
     this.#takenBytes += bytes;

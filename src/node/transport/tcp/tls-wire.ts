@@ -1,6 +1,6 @@
 /**
- * The wire of a connection over TCP. TLS 1.3 verifies the keys, and frames carry the streams. Further frames
- * replace what QUIC has built in: keep-alives, close codes and close reasons.
+ * Implements `Wire` for TCP. TLS 1.3 verifies the keys, and frames inside TLS carry the streams. Other frames
+ * provide what QUIC has built in: keep-alives, close codes and close reasons.
  */
 
 import type { TLSSocket } from 'node:tls';
@@ -18,19 +18,24 @@ import { TcpStreams } from './tcp-streams.ts';
 
 interface TlsWireOptions {
   readonly socket: TLSSocket;
-  /** The connection below TLS. */
+  /** The TCP socket or proxy tunnel on which TLS runs. */
   readonly raw: { readonly bytesRead: number; readonly silence?: string | null };
   readonly direction: 'inbound' | 'outbound';
-  /** An IP address, or a name that a proxy looked up. */
+  /** The peer's IP address. In a dial through a proxy it may be a host name, which the proxy resolves. */
   readonly host: string;
   readonly port: number;
-  /** The port at which the peer can dial this node, or 0 for none. Only dials have it. */
+  /**
+   * The port at which the peer can dial this node, or 0 for none. It is set only for outbound connections.
+   */
   readonly ownPort?: number;
   readonly limits: TransportLimits;
   readonly timers: TransportTimers;
-  /** Called with the system's error code when no connection could be made. Only dials have it. */
+  /**
+   * Called with the system's error code when no connection could be made. It is set only for outbound
+   * connections.
+   */
   readonly unreachable?: (code: string, detail?: string) => void;
-  /** The connection has ended and its socket is closed. */
+  /** Called when the connection has ended and its socket is closed. */
   gone(): void;
 }
 
@@ -39,13 +44,15 @@ interface TlsWireOptions {
  */
 const socketBufferedBytesMax = 262_144;
 /**
- * The largest number of control frames, such as resets and answers to `ask`, that may be queued for a peer.
- * They need a limit of their own, because they cannot wait for room as data does.
+ * The largest number of control frames, such as resets and answers to keep-alives, that may be queued for a
+ * peer. Stream data is held back when the write buffer is full, but control frames are always queued. So they
+ * need a limit of their own.
  */
 const controlFramesMax = 4_096;
 /**
- * TLS records are kept short, because TLS delivers nothing of a record before its end. The record with the
- * hello has to arrive within five seconds at the minimum transfer rate.
+ * The size limit of the TLS records that we send. It is small, because the receiver can decrypt a record only
+ * when all of it has arrived. The record that contains the hello has to arrive within five seconds, even at
+ * the minimum transfer rate.
  */
 const recordBytesMax = 2_048;
 const handshakeFailure = 40;
@@ -73,8 +80,9 @@ export class TlsWire implements Wire {
   /** How many bytes the underlying connection had read when TLS last delivered data. */
   #deliveredBytes = 0;
   /**
-   * When a closing connection stops waiting for its close message to leave and for the peer to close its
-   * side. The wait is as long as the time-out of a handshake.
+   * The deadline for a closing connection, in monotonic milliseconds. Until then it waits for its close
+   * message to be sent, and for the peer to close its side. The wait is as long as the time-out of a
+   * handshake.
    */
   #lingersUntil = 0;
 
@@ -147,7 +155,10 @@ export class TlsWire implements Wire {
     return false;
   }
 
-  /** Always true over TCP, because a later close message cannot overtake the data that was written. */
+  /**
+   * Always true over TCP. A closing connection does not have to wait for its data to be delivered, because
+   * TCP delivers all written data before the close message.
+   */
   isDelivered(): boolean {
     return true;
   }
@@ -174,7 +185,7 @@ export class TlsWire implements Wire {
     this.#socket.end();
   }
 
-  /** Resolves when the close message was sent. Without a close message it resolves immediately. */
+  /** Resolves when our close message has been sent, or immediately if there is none to send. */
   flushed(): Promise<void> {
     const socket = this.#socket;
     if (this.#state !== 'ending' || socket.writableFinished || socket.destroyed) return Promise.resolve();
@@ -195,7 +206,8 @@ export class TlsWire implements Wire {
   timeoutMs(): number | null {
     const now = this.#options.timers.monotonicMs();
     if (this.#state === 'ending') return this.#lingersUntil - now;
-    // The handshake has its own time-out.
+    // There is no idle time-out once the connection is over, or during the handshake, which has a time-out of
+    // its own.
     if (this.#state === 'over' || this.#peer === null) return null;
     return this.#heardAt + this.#options.limits.idleTimeoutMs - now;
   }
@@ -257,9 +269,9 @@ export class TlsWire implements Wire {
     }
     this.#heard();
     // t[impl idle.slow-reader]
-    // If we have been receiving for a while without sending anything, send `alive` without waiting for an
-    // `ask`. On a slow line, the peer's `ask` can be stuck behind its own data until the peer's idle time-out
-    // has expired.
+    // If we have been receiving for a while without sending anything, send an `alive` frame to show that we
+    // are still here. Normally the peer asks for one with an `ask` frame. But on a slow network, that frame
+    // can be stuck behind the peer's own data until the peer's idle time-out has expired.
     const isMute = this.#heardAt - this.#wroteAt >= this.#options.limits.keepAliveMs;
     if (isMute && this.#out.length === 0) this.#write(frame(frameKinds.alive, 0));
   }
@@ -285,8 +297,8 @@ export class TlsWire implements Wire {
   }
 
   /**
-   * Handles the frame in which the peer names its listening port. A TCP dial leaves from a random port, so
-   * the connection itself does not show it.
+   * Handles the frame in which the peer names its listening port. We cannot learn that port from the
+   * connection, because a TCP dial uses a random source port.
    */
   #listensAt(body: Buffer): string | null {
     const port = body.length < 4 ? 0 : body.readUInt32BE(0);
