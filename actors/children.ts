@@ -1,9 +1,10 @@
 /**
- * The table of the children that other layers add to the supervisor: deploying through its extension, and the
- * daemon with `supervise`.
+ * Other layers can add child actors to the supervisor. The layer that deploys apps does so through its
+ * `Extension`, and the daemon calls `supervise`. This file keeps a table of those children.
  *
- * The supervisor's context has only each child's name and `ChildTerms`. The rest of each row stays in this
- * table, so that no context or event refers to the daemon's objects or to a secret.
+ * The supervisor's context holds only each child's name and its rules for supervision (`ChildTerms`).
+ * Everything else, such as the child's logic, stays in this table. That way no context or event refers to the
+ * daemon's objects or to a secret.
  */
 import { type AnyActorLogic, type AnyActorRef, enqueueActions } from 'xstate';
 import type { ChildNews, ChildStart, ChildTerms } from '../machines/child-events.ts';
@@ -16,12 +17,16 @@ import { actorOfEachSystem } from './per-node.ts';
 type Table = Map<string, Child & { readonly logic: AnyActorLogic }>;
 
 /**
- * The table of each node, keyed by the `children` object of its supervisor's input. It cannot be one of the
- * node's resources, because the supervisor starts its children before those are available.
+ * Each node's table of added children. The key is the `children` object in the input of the node's
+ * supervisor. The table cannot be kept with the node's resources, because the supervisor starts its children
+ * before the resources are available.
  */
 const tables = new WeakMap<object, Table>();
 
-/** Creates the table of one node, and returns the `children` object for its supervisor's input. */
+/**
+ * Creates one node's table of added children. Pass the result to the node's supervisor as `children` in its
+ * input.
+ */
 export function openTable(children: Children) {
   const table: Table = new Map();
   const terms = addRows(table, children);
@@ -30,8 +35,8 @@ export function openTable(children: Children) {
 }
 
 /**
- * Adds children to a running node. This is for actors that depend on objects which can only be built once the
- * node exists. Call `close` to stop the children before those objects are closed.
+ * Adds child actors to a running node. Use it for actors that need objects which can only be built after the
+ * node has started. Before you close such objects, call `close` to stop the actors.
  */
 export function supervise(supervisor: AnyActorRef, rows: Children): { close(): void } {
   const children = addRows(tableOf(supervisor.getSnapshot().context), rows);
@@ -41,8 +46,8 @@ export function supervise(supervisor: AnyActorRef, rows: Children): { close(): v
 }
 
 /**
- * The supervisor's actions that start the table's children and send them news. The casts are needed because
- * the supervisor does not declare these actors among its children.
+ * The actions with which the supervisor starts the added children and sends events to them. The casts are
+ * needed because these children are not declared in the supervisor's types.
  */
 export const childActions = {
   spawnChild: enqueueActions(({ enqueue, context }, { name, ...start }: ChildStart & { name: string }) => {

@@ -1,13 +1,15 @@
 /**
- * Turns timers and the callbacks of ports into events of a callback actor.
+ * An inbox turns timers and the callbacks of ports into events of a callback actor.
  *
- * XState supervises only the code that runs in an actor's step. A throw in a timer or in a port's callback
- * would bypass every parent and end the process. So both only send an event to their actor, and their handler
- * runs in the step for that event: never in the middle of another step of the actor, never after the actor's
- * end, and a throw fails the actor.
+ * XState catches errors only while an actor handles an event (a step). An error in a timer or in a port's
+ * callback would bypass every parent actor and end the process. So timers and callbacks only send an event to
+ * their actor, and the real handler runs when the actor handles that event. As a result:
+ * - a handler never runs in the middle of another step of its actor;
+ * - a handler never runs after its actor has stopped;
+ * - if a handler throws, only its actor fails.
  *
- * The event has only a type. The handler and its arguments travel beside it, because the inspector shows
- * events, and a port's answer may hold a secret or a socket.
+ * The event contains only a type. The handler and its arguments are kept outside the event, because the
+ * inspector shows events, and a port's answer may contain a secret or a socket.
  */
 import {
   type AnyActorRef,
@@ -33,8 +35,8 @@ const inboxes = new WeakMap<AnyActorRef, Inbox>();
 
 // g[impl membership.callbacks]
 /**
- * XState's `fromCallback` with an inbox. `receive` gets only the events of other actors. Timers end with the
- * actor.
+ * Like XState's `fromCallback`, but the actor also gets an `Inbox`. The inbox's own events are not passed to
+ * `receive`, and its timers are cancelled when the actor stops.
  */
 export function callbackActor<Event extends EventObject, Input = NonReducibleUnknown>(
   start: (scope: Scope<Event, Input>) => ReturnType<CallbackLogicFunction>,
@@ -91,15 +93,15 @@ export class Inbox {
     return (...values) => this.#send(type, () => handle(...values));
   }
 
-  /** Creates an unarmed timer. */
+  /** Creates a timer that is not set yet. */
   timer(clock: Clock, type: `${string}.due`): Timer {
     return new Timer(clock, (handle) => this.#send(type, handle), this.#armed);
   }
 
   /**
-   * Runs `read` at once, without queueing it as a step of the actor. This is for a callback that must return
-   * a value to its port, or that builds the event to send. If `read` throws, the actor fails and the result
-   * is null.
+   * Runs `read` at once, instead of queueing it as an event of the actor. Use it in a callback that has to
+   * return a value to its port, or that has to build an event before sending it. If `read` throws, the actor
+   * fails and the result is null.
    */
   readNow<Result>(read: () => Result): Result | null {
     try {
@@ -128,8 +130,9 @@ export function inboxOf(actor: AnyActorRef): Inbox {
 }
 
 /**
- * An inbox for a resource that outlives actors. Each event goes to the `callbackActor` that `find` returns at
- * that moment, so a timer survives the replacement of that actor.
+ * Creates an inbox for an object that lives longer than any one actor. For each event, it calls `find` to get
+ * the `callbackActor` that should handle the event. So a timer keeps working when that actor fails and is
+ * replaced.
  */
 export function lastingInbox(find: () => AnyActorRef | undefined): Inbox {
   return new Inbox((type, handle) => sendHandled(find(), type, handle));

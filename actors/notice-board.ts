@@ -1,13 +1,13 @@
 /**
  * The notice board holds the facts that the actors of one node share.
  *
- * An actor that has to react to a change gets an event. But some actors only need a fact at the moment of
- * their own work. For example, a trial is judged by the members' reports, and a probe picks a linked peer. An
- * event for each change of such a fact would add many steps to every publish. Reading the context of the
- * actor that owns the fact would make the reader depend on that whole context.
+ * An actor that has to react to a change gets an event. But some actors only need to look a fact up when they
+ * do their own work. For example, judging a trial needs the members' reports, and a probe needs the list of
+ * linked peers. Sending an event for each change of such a fact would add many steps to every publish.
+ * Reading the fact from its owner's context would make the reader depend on that whole context.
  *
- * So the owner posts the fields that it shares as a notice. Each notice has one writer, is immutable, and is
- * posted before the messages of the same step are sent.
+ * So the actor that owns the facts posts them here, as an object called a notice. Each notice is immutable
+ * and has only one writer. An actor posts its notice before it sends the messages of the same step.
  */
 import type { AnyActorRef } from 'xstate';
 import type { LifeNotice, LinksNotice } from '../machines/notices.ts';
@@ -16,8 +16,8 @@ import { memoized, type RelayFacts, type TreeState } from '../src/node/protocol/
 type System = AnyActorRef['system'];
 
 /**
- * The notices, each under the name of the actor that posts it. Those of the tree and the reports are
- * undefined until their first step.
+ * The notices, each under the name of the actor that posts it. `tree` and `reports` are undefined until those
+ * actors have run their first step.
  */
 export interface Notices {
   supervisor: LifeNotice;

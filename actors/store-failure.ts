@@ -1,6 +1,6 @@
 /**
- * Turns a store error into an answer for the machine. All other errors are programming errors and are thrown
- * again.
+ * Helpers that catch an error of the store and turn it into a return value. Any other error is a bug, and is
+ * thrown again.
  */
 import type { Note, NotesAccess } from '../src/node/ports/index.ts';
 import { isError } from '../src/node/protocol/index.ts';
@@ -19,7 +19,10 @@ export function whenStoreFails<Answer>(attempt: () => Answer, failed: (detail: s
   }
 }
 
-/** For work that the node can do without: logs a store error with this warning, and returns `fallback`. */
+/**
+ * Runs `attempt`. If the store fails, it logs `warning` and returns `fallback`. Use it for work that the node
+ * can do without.
+ */
 export function orWarning<Answer>(
   log: GroveLog,
   warning: string,
@@ -49,8 +52,8 @@ export function storeFailureDetail(error: unknown): string {
 }
 
 /**
- * Reads a note for code that has to keep working while the database is damaged. If the store fails, it
- * returns the note's default value, and `status` reports the failure.
+ * Reads a stored note, and returns the note's default value if the store fails. Use it in code that has to
+ * keep working while the database is damaged. The command `status` reports the store's failure anyway.
  */
 export function noteOf<Value>(store: Pick<NotesAccess, 'note'>, note: Note<Value>): Value {
   return whenStoreFails(

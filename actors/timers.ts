@@ -10,7 +10,7 @@ import type { Clock } from '../src/node/ports/index.ts';
 export class Timer {
   readonly #clock: Clock;
   readonly #send: (handle: () => void) => void;
-  /** The timers of the same inbox that are currently set. */
+  /** The timers that are currently running. All timers of one inbox share this `Set`. */
   readonly #armed: Set<Timer>;
   #timeout: unknown = null;
 
@@ -49,13 +49,14 @@ export function raiseLater(clock: Clock, self: AnyActorRef, event: EventObject, 
 }
 
 /**
- * Yields to the event loop. It is for work on an operator's request before the request is sent to an actor.
+ * Lets the event loop run once. Use it to split up long work on an operator's request, before the request is
+ * sent to an actor.
  */
 export function nextTurn(clock: Clock): Promise<void> {
   return delay(clock, 0);
 }
 
-/** Resolves after the delay. It is for code outside the actors, which has no inbox. */
+/** Resolves after the delay. Use it only outside the actors, where no inbox is available. */
 export function delay(clock: Clock, delayMs: number): Promise<void> {
   return new Promise((resolve) => clock.setTimeout(() => resolve(), delayMs));
 }

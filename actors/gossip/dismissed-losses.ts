@@ -13,8 +13,8 @@ import type { Reporter } from './reporter.ts';
 // g[impl healing.dismissed]
 /**
  * On the leader: the ids of the data losses that an operator has dismissed, but that the affected member
- * still reports as open. They go into the field `dismissed` of the leader's report, from which the member
- * learns of the dismissal.
+ * still reports. The leader lists these ids in the field `dismissed` of its own report, which is how the
+ * member learns of the dismissal.
  */
 export function unreportedDismissals(
   { membership, fingerprint, known }: RelayState,
@@ -28,9 +28,9 @@ export function unreportedDismissals(
 }
 
 /**
- * Marks the data loss of this member's last healing as dismissed, if the leader's report says that an
- * operator has dismissed it. Returns whether the stored note has changed. A failed write is repeated at the
- * leader's next report.
+ * On a member that lost data when it rebuilt its database: stores that an operator has dismissed the loss, if
+ * the leader's report says so. Returns whether anything was stored. If the write fails, it is tried again
+ * when the leader's next report arrives.
  */
 export function noteDismissal({ ports: { store }, log }: Needs<'log', 'store'>, relay: RelayState): boolean {
   return orWarning(log, 'the dismissal of a loss could not be stored', false, () => {

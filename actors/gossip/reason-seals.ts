@@ -16,9 +16,9 @@ const keptMax = 2 * attachedTroublesMax;
 
 // g[impl report.reason]
 /**
- * Returns a function that encrypts an app's reason for failing to the leader's key. It reuses the ciphertext
- * while the reason is unchanged, because encrypting again gives different bytes, which would make every
- * report look changed.
+ * Returns a function that encrypts an app's failure message with the leader's public key. While the message
+ * stays the same, the function returns the same ciphertext. Encrypting it again would give different bytes,
+ * so every report would look changed.
  */
 export function reasonSeals(
   ports: Pick<GrovePorts, 'signer' | 'random'>,
@@ -33,8 +33,8 @@ export function reasonSeals(
     const reason = JSON.stringify([own, output, ofUndo]);
     const known = kept.get(app);
     if (known?.reason === reason && known.leaderKey === leaderKey) return known.sealed;
-    // Hide the secrets of all apps. This app's own secrets are hidden already, but its command may have
-    // printed another app's file.
+    // Mask the secrets of all apps. This app's own secrets are already masked, but its command may have
+    // printed a file that contains another app's secrets.
     const secrets = secretsOfApps();
     const place = { author: signer.fingerprint, app };
     const hide = (text: string) => hideSecrets(text, secrets);

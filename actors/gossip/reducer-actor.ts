@@ -1,6 +1,7 @@
 /**
- * Wraps a pure function from state and event to state and outputs as an XState actor. The tree and the
- * reports use this in place of a statechart, because they have no states worth drawing.
+ * Turns a reducer into an XState actor. A reducer is a pure function that takes a state and an event, and
+ * returns the next state and a list of outputs. The broadcast tree and the reports actor use reducers in
+ * place of statecharts, because they have no states that are worth drawing.
  */
 import type { ActorLogic, AnyActorRef, AnyActorScope, EventObject, Snapshot } from 'xstate';
 import type { Clock } from '../../src/node/ports/index.ts';
@@ -18,10 +19,11 @@ interface Reducer<State, Event, Input, Output> {
   readonly id: string;
   begin(input: Input, system?: ReducerScope['system']): ReducerStep<State, Output>;
   step(state: State, event: Event, scope: ReducerScope): ReducerStep<State, Output>;
-  /** Posts the part of the state that other actors read on the notice board. */
+  /** Posts part of the state on the notice board, so that other actors can read it. */
   share?(state: State, scope: ReducerScope): void;
   /**
-   * Carries out one output. Like the sends of a statechart, it runs after the step's new state is in force.
+   * Performs the side effect that one output describes. As in a statechart, this runs after the actor has
+   * taken on its new state.
    */
   carryOut(output: Output, state: State, scope: ReducerScope): void;
 }
@@ -80,7 +82,7 @@ interface ArmedTimer {
   readonly cancel: () => void;
 }
 
-/** The delayed events of one actor, by name. */
+/** The timers of one actor. Each timer has a name, and sends the actor an event when it fires. */
 export class NamedTimers {
   readonly #armed = new Map<string, ArmedTimer>();
   readonly #names = new WeakMap<EventObject, string>();
@@ -100,8 +102,8 @@ export class NamedTimers {
   }
 
   /**
-   * Sets the timer with this name, and replaces any earlier one. When the timer is due, `longerMs` is called,
-   * and a result above 0 postpones the timer by that long.
+   * Sets the timer with this name, replacing any earlier timer of that name. When the timer fires, `longerMs`
+   * is called. If it returns more than 0, the timer waits that many milliseconds longer.
    */
   set<Event extends EventObject>(name: string, event: Event, delayMs: number, longerMs?: () => number): void {
     this.clear(name);
@@ -111,9 +113,9 @@ export class NamedTimers {
   }
 
   /**
-   * Call this before each event is handled. If the event comes from a timer whose `longerMs` grants more
-   * time, the timer is set again and the result is true, so the caller skips the event. Otherwise the event's
-   * timer, if it has one, is cleared.
+   * Call this for every event before handling it. A result of true means that the event must be skipped: it
+   * came from a timer whose `longerMs` asked for more time, and the timer has been set again. Otherwise, if
+   * the event came from a timer, that timer is cleared.
    */
   postpones(event: EventObject): boolean {
     const name = this.#names.get(event);

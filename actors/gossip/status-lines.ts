@@ -1,10 +1,10 @@
 /**
- * Encrypts the status lines of this node's apps for its reports, and decrypts those of other members on the
- * leader.
+ * Encrypts the status lines of this node's apps for its reports. On the leader, it also decrypts the status
+ * lines of other members.
  *
- * A status line may change with every health check, and sites on metered connections pay for every byte. So
- * changed lines cause at most one report an hour. In between, they are sent with any report that has another
- * cause, such as the regular hourly one.
+ * A status line may change with every health check, and sites on metered connections pay for every byte. So a
+ * change of the status lines triggers at most one report an hour. Further changes wait for the next report
+ * that is sent for another reason, such as the regular hourly report.
  */
 import {
   hideSecrets,
@@ -28,15 +28,16 @@ export class StatusLines {
   readonly #part: () => ReportPart;
   /**
    * This node's status lines. `printed` is the JSON of what the apps printed, and `lines` is the same text
-   * with all secrets hidden, ready to be sent to the leader.
+   * with all secrets masked, ready to be sent to the leader.
    */
   #own = { printed: noLines, lines: [] as readonly StatusLine[] };
   /**
-   * The status lines in the last report, and their ciphertext. Unchanged lines keep that ciphertext, because
-   * encrypting them again gives different bytes, which would have to cross every link again.
+   * The status lines in the last report, and their ciphertext. The ciphertext is reused while the lines stay
+   * the same. Encrypting them again would give different bytes, which would have to be sent over every link
+   * again.
    */
   #reported = { printed: noLines, leaderKey: null as string | null, sealed: null as string | null };
-  /** When the lines last caused a report, by the monotonic clock. */
+  /** When a change of the status lines last triggered a report, by the monotonic clock. */
   #causedMs = Number.NEGATIVE_INFINITY;
   /** A cache of each member's decrypted status lines, because decrypting them takes about a millisecond. */
   readonly #opened = new Map<string, { readonly sealed: string; readonly lines: readonly StatusLine[] }>();
@@ -52,8 +53,8 @@ export class StatusLines {
 
   // g[impl report.status-paced]
   /**
-   * Whether changed lines alone should cause a report now. Once it has returned true, it returns false for an
-   * hour.
+   * Whether a report should be made now just because the status lines have changed. After it has returned
+   * true, it returns false for an hour.
    */
   claimReport(): boolean {
     const isDue = this.mayCauseReport && this.#present().printed !== this.#reported.printed;
@@ -94,8 +95,8 @@ export class StatusLines {
 
   // g[impl report.status]
   /**
-   * This node's current status lines. There are none if the store fails, because the node then cannot read
-   * the secrets that it has to hide.
+   * This node's current status lines, with secrets masked. If the store fails, the node cannot read the
+   * secrets that it has to mask, so it returns no lines.
    */
   #present() {
     return whenStoreFails(
@@ -103,8 +104,8 @@ export class StatusLines {
         const lines = this.#part().statusLines();
         const printed = JSON.stringify(lines);
         if (printed === this.#own.printed) return this.#own;
-        // Hide the secrets of all apps. Each app's own secrets are hidden already, but its health check may
-        // have printed another app's file.
+        // Mask the secrets of all apps. Each app's own secrets are already masked, but its health check may
+        // have printed a file that contains another app's secrets.
         const secrets = this.#part().secrets();
         const shown = lines.map((line) => ({ ...line, text: statusText(hideSecrets(line.text, secrets)) }));
         this.#own = { printed, lines: shown };

@@ -1,10 +1,10 @@
 /**
- * The params that the embedding program follows with `node.watch`, for the node's report.
+ * Keeps the list of params that the embedding program follows with `node.watch`, for the node's report.
  *
- * A program may start and stop watchers in a loop, and each change of the list causes a report, which costs
- * money on a metered connection. So the list grows at once, but shrinks only a few times an hour. In between,
- * the params of a stopped watcher stay listed. That does no harm: at worst this node takes part in the trial
- * of a value that it no longer needs.
+ * Each change of the list causes a report, which costs money on a metered connection, and a program may start
+ * and stop watchers in a loop. So names are added to the list at once, but removed only a few times an hour.
+ * Until then, the params of a stopped watcher stay listed. That does no harm: at worst, this node takes part
+ * in the trial of a value that it no longer needs.
  */
 import { watchedNamesMax } from '../../src/node/protocol/index.ts';
 
@@ -12,7 +12,7 @@ const shrinksMax = 6;
 const shrinksWithinMs = 60 * 60_000;
 
 export class WatchedNames {
-  /** How many watchers have begun since the start. */
+  /** How many watchers have been added since the node started. */
   begunCount = 0;
   /** For each watcher, the names of the params that it watches. */
   readonly #watchers = new Set<readonly string[]>();
@@ -42,8 +42,8 @@ export class WatchedNames {
 
   // g[impl trial.watched-names]
   /**
-   * The param names to list in a report that is made now. If there are too many, the list is cut at one name
-   * more than the limit, from which the leader can tell that it is incomplete.
+   * The param names to list in a report that is made now. If there are too many, the list is cut off one name
+   * above the limit. The extra name tells the leader that the list is incomplete.
    */
   list(nowMs: number): readonly string[] | undefined {
     if (this.#listed === undefined) return undefined;

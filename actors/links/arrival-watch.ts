@@ -1,6 +1,6 @@
 /**
- * Measures whether a payload is still arriving over a link, so that a joining node and the broadcast tree do
- * not give up on a slow transfer. Bytes are counted only while one of the two waits for a payload.
+ * Measures whether a payload is still arriving over a link. A joining node and the broadcast tree use this so
+ * that they do not give up on a slow transfer. The bytes are counted only while a payload is awaited.
  */
 import type { ArrivalInput, LinkReceiving } from '../../machines/supervisor/join-events.ts';
 import type { Clock, Link } from '../../src/node/ports/index.ts';
@@ -17,8 +17,8 @@ import type { Needs } from '../node-resources.ts';
 
 // g[impl membership.join-silent]
 /**
- * An actor that sends one event to the join machine when the awaited payload is making progress. The join
- * machine then restarts its time-outs and this actor.
+ * Watches a link while a joining node waits for its first payload. As soon as the transfer has made progress,
+ * the actor sends one event to the join statechart, which then restarts its time-outs and this actor.
  */
 export function arrivalActor({ links, ports: { clock } }: Needs<'links', 'clock'>) {
   return callbackActor<{ type: string }, ArrivalInput>(({ input: { linkId, part }, sendBack, inbox }) => {
@@ -39,8 +39,9 @@ export function arrivalActor({ links, ports: { clock } }: Needs<'links', 'clock'
 
 // g[impl gossip.ask-one]
 /**
- * For a payload that was requested over this link: returns a function to call when the request times out. It
- * gives the number of milliseconds to wait longer, which is 0 if the link has gone silent.
+ * Call this after requesting a payload over the link, and call the returned function whenever the request
+ * times out. That function returns how many milliseconds longer to wait, or 0 if the payload has stopped
+ * arriving.
  */
 export function whileAnswering(link: Link, clock: Clock): () => number {
   const first = countOf(link, clock);
@@ -56,9 +57,9 @@ export function whileAnswering(link: Link, clock: Clock): () => number {
 
 // g[impl gossip.pull]
 /**
- * Like `whileAnswering`, but for a payload that an eager link pushes without a request. It grants more time
- * only while a message is partly received. The waits start short and double, so that a fast connection hardly
- * delays the request to another peer (the graft).
+ * Like `whileAnswering`, but for a payload that an eager link sends without a request. More time is granted
+ * only while a message is partly received. The extra waits start short and then double. So on a fast
+ * connection, they hardly delay the fallback, which is to request the payload from another peer (a graft).
  */
 export function whilePushing(link: Link, clock: Clock): () => number {
   const sinceMs = clock.monotonicMs();

@@ -1,12 +1,13 @@
 /**
- * In a diagnosis, the leader runs an app's diagnostic command on a member. This node asks if it is the
- * leader, forwards if it is a hub on the route, and answers if it is that member.
- * `src/node/protocol/wire/diagnosis.ts` defines the four steps of the exchange. A ping needs only the first
- * two.
+ * In a diagnosis, the leader runs an app's diagnostic command on a member. This actor plays all three roles:
+ * the leader that asks, a hub that forwards the messages, and the member that answers.
+ * `src/node/protocol/wire/diagnosis.ts` defines the four steps of the exchange. A ping uses the same
+ * exchange, but needs only the first two steps.
  *
- * What must always hold: a node accepts each step of an exchange only once, in order, with its author's
- * signature, and from its neighbour on the route. So no member can make a hub send anything that the leader
- * did not ask for. No event contains the unencrypted output, because the inspector shows events.
+ * What must always hold:
+ * - A node accepts each step only once, in order, with its author's signature, and from its neighbour on the
+ *   route. So a member cannot make a hub send anything that the leader did not ask for.
+ * - No event contains the command's unencrypted output, because the inspector shows events.
  */
 
 import { sendFrom } from '../../machines/index.ts';
@@ -32,7 +33,7 @@ import type { GroveSystem, NodeParts } from '../system-types.ts';
 import type { Timer } from '../timers.ts';
 import { openRouteRelay } from './route-relay.ts';
 
-/** Runs the diagnosis that the leader has requested on this node. */
+/** Runs an app's diagnostic command on this node, when the leader requests it. */
 interface DiagnosisSource {
   run(subject: DiagnosisSubject, done: (result: DiagnosisResult) => void): void;
   cancel(): void;
@@ -49,8 +50,8 @@ interface Exchange {
 const exchangesMax = 64;
 const roundTripMs = 10_000;
 /**
- * How long a node waits for the result of a diagnosis. Together with the round trip that opens the exchange,
- * it stays below the 90 s after which the operator's client gives up.
+ * How long a node waits for the result of a diagnosis. The operator's client gives up after 90 s, so this
+ * time plus `roundTripMs` must stay below that.
  */
 const answerMs = diagnoseTimeoutMsMax + 18_000;
 
@@ -93,8 +94,9 @@ export function diagnosesActor(
       const reply = (step: DiagnosisMessage['step'], body: string) =>
         send(signDiagnosis(message, step, body, signer));
       note(message);
-      // A ping succeeds as soon as the member's first reply, the challenge, arrives. The exchange is still
-      // completed, so that the nodes on the route can forget it.
+      // A ping has succeeded as soon as the member's first reply (`challenge`) arrives. `ping` treats the
+      // result `no-app` as success. The remaining steps still run, so that the nodes on the route can forget
+      // the exchange.
       if (message.step === 'challenge' && message.app === signOfLife)
         settle(message.id, { ok: false, reason: 'no-app' });
       if (message.step === 'open') reply('challenge', random.uuid());

@@ -15,9 +15,7 @@ import { callbackActor } from '../inbox.ts';
 
 type EnrolmentNeeds = { readonly enrolments: WiredEnrolmentLines; readonly links: ReadonlyMap<string, Link> };
 
-/**
- * Represents the enrolment service in the actor system, so that its messages have a sender and a receiver.
- */
+/** The enrolment service is not an actor. This actor sends and receives messages on the service's behalf. */
 export function enrolmentsActor({ enrolments, links }: EnrolmentNeeds) {
   return callbackActor<EnrolmentHeard | LinkReady | LinkEnded, Record<never, never>>(
     ({ receive, self, system }) =>
@@ -26,8 +24,8 @@ export function enrolmentsActor({ enrolments, links }: EnrolmentNeeds) {
         if (event.type === 'enrolment.heard') return enrolments.heard(linkId, event.message);
         if (event.type === 'link.ended') return enrolments.gone(linkId);
         const link = links.get(linkId);
-        // The enrolment service keeps this callback even if this actor fails and is replaced, so look up the
-        // current actor for each message.
+        // The enrolment service keeps using the callback below even after this actor has failed and been
+        // replaced. So the callback looks up the current actor for each message.
         if (link !== undefined)
           enrolments.greeted(link, (message) =>
             sendFrom(system.get(enrolmentsName) ?? self, wireOfLink(system, linkId), message),

@@ -1,6 +1,7 @@
 /**
- * Client and server of an introduction, in which a member sends its version to a node that does not know the
- * member's key.
+ * The client and the server of an introduction. A node that has missed some versions may not know a newer
+ * member's key, so it cannot link with that member. In an introduction, the member sends its version to the
+ * node without a link.
  */
 import type { AnyActorRef } from 'xstate';
 import type { IntroductionEnded } from '../../machines/dial/dial-events.ts';
@@ -20,8 +21,9 @@ import { orWarning } from '../store-failure.ts';
 
 // g[impl dial.introduction]
 /**
- * Asks whichever node answers at one address for its version. The applier judges that version like one from
- * any peer, so the unknown node gains no trust here: it counts as a member only once its version is in force.
+ * Connects to an address and asks whichever node answers for its version. The applier checks that version
+ * just like a version from a peer. So the unknown node is not trusted here. It counts as a member only after
+ * its version has been applied.
  */
 export function introductionActor(needs: Needs<'work' | 'cache', 'transport' | 'signer'>) {
   const { work } = needs;
@@ -35,8 +37,8 @@ export function introductionActor(needs: Needs<'work' | 'cache', 'transport' | '
         if (!read.ok || read.value.type !== 'version') return;
         const message = read.value;
         if (!listsBoth(message.payload, signer.fingerprint, fingerprint)) return;
-        // The applier replies over the link that `linkId` names. This id belongs to no link, so the unknown
-        // node gets no reply.
+        // The applier sends its replies over the link that `linkId` names. Pass an id that belongs to no
+        // link, so that the unknown node gets no reply.
         const candidate: Candidate = { type: 'candidate', linkId: self.id, fingerprint, boot: null, message };
         sendFrom(self, system.get(applierName), candidate);
       };
@@ -58,9 +60,9 @@ export function introductionActor(needs: Needs<'work' | 'cache', 'transport' | '
 }
 
 /**
- * A node that wants to send a payload above the default size limit first sends a `roster` message, which
- * proves the grove's raised limit (its capacity). This verifies the roster, and returns that capacity, or
- * undefined if the proof fails.
+ * A grove can raise the size limit for its payloads, which is called its capacity. Before a node sends a
+ * payload above the default limit, it sends a `roster` message as proof of the higher capacity. This verifies
+ * such a message, and returns the capacity, or undefined if the proof is invalid.
  */
 export function capacityOfRoster(
   needs: Needs<'cache', 'signer'>,
@@ -76,9 +78,9 @@ export function capacityOfRoster(
 
 // g[impl dial.introduction]
 /**
- * Offers the version in force to any node that asks and that is a member in this version. The transport's
- * check of the key is not enough, because it may also admit former members. Returns a function that ends the
- * offer.
+ * Starts answering requests for this node's current version, and returns a function that stops that. Only
+ * nodes that the version lists as members get an answer. This has to be checked here, because the transport
+ * may also let former members connect.
  */
 export function offerIntroductions(
   needs: Needs<'cache' | 'log', 'transport' | 'store'>,

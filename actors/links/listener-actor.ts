@@ -27,8 +27,8 @@ export function listenerActor(
       let removedAt: ReadonlyMap<string, number> = new Map();
 
       /**
-       * The new link that this actor is passing to the links actor right now. If this actor fails meanwhile,
-       * its clean-up closes the link, so that the peer dials again.
+       * A new link, for the short time between its arrival and its entry in `links`. If this actor fails in
+       * between, its clean-up closes the link, so that the peer dials again.
        */
       let unclaimed: Link | null = null;
 
@@ -50,8 +50,8 @@ export function listenerActor(
       const stopOffering = offerIntroductions(needs, inbox);
       const tellChange = (what: WorldChanged['what']) => {
         tell({ type: 'world.changed', what, ownAddresses: transport.addresses() });
-        // Send `clock.moved` after sleep too, because a clock that was set forward cannot be told apart from
-        // sleep.
+        // Sleep is reported as `clock.moved` too, because the node cannot tell sleep from a clock that was
+        // set forward.
         if (what !== 'network')
           sendFrom(self, system.get(reportsName), { type: 'clock.moved' } satisfies ToReports);
       };
@@ -64,8 +64,8 @@ export function listenerActor(
         links.delete(linkId);
       };
       // g[impl membership.supervision]
-      // Closes links that have no peer actor. A link gets its peer actor in the same turn in which it opens,
-      // so such a link was dropped by an actor that failed.
+      // Closes links that have no peer actor. Every link gets its peer actor in the same turn of the event
+      // loop in which it opens. So a link without one must have been left behind by an actor that failed.
       const rejectOwnerless = () => {
         for (const linkId of [...links.keys()])
           if (system.get(peerName(linkId)) === undefined)
@@ -86,13 +86,13 @@ export function listenerActor(
         removedAt = new Map(former.map(({ fingerprint, removedAtSeq }) => [fingerprint, removedAtSeq]));
         transport.setTrust((fingerprint, address) => {
           if (isListed(members, fingerprint)) return null;
-          // An empty list of members means that this node has left its grove, so the close code must not
-          // blame the peer.
+          // The list of members is empty when this node has left its grove. The peer has done nothing wrong,
+          // so close with `ok` and not with an error code.
           if (members.length === 0) return { code: closeCodes.ok, reason: 'this node takes no links now' };
           const seq = removedAt.get(fingerprint);
-          // The trust gate is asked about new connections, which have an `address`, and about existing links.
-          // Only a new connection shows that a former member's machine is running, because the link of a dead
-          // machine stays open until it times out.
+          // Notice when a former member's machine is still running. The transport calls this function for
+          // existing links and for new connections, and passes an `address` only for new ones. An existing
+          // link proves nothing, because the link of a dead machine stays open until it times out.
           if (seq !== undefined && address !== undefined) formerCalled(fingerprint);
           // g[impl terms.removed]
           if (seq !== undefined && admitsFormer) return null;
@@ -102,9 +102,8 @@ export function listenerActor(
         });
       });
 
-      // The clean-up leaves the transport's rule on which keys may connect (the trust gate) in place, so that
-      // no link is closed when this actor is replaced. If the whole node is stopping, the gate already
-      // refuses every key.
+      // The clean-up does not undo `setTrust`, so that the links stay open when this actor fails and is
+      // replaced. If the whole node is stopping, the transport has already been told to refuse every key.
       return () => {
         stopListening();
         stopOffering();
@@ -115,7 +114,10 @@ export function listenerActor(
 }
 
 const lookEveryMs = 15_000;
-/** A smaller jump of the clocks is ignored, because a timer on a busy machine can be that late. */
+/**
+ * The smallest jump between the clocks that counts as sleep or as an adjustment. Smaller jumps are ignored,
+ * because a timer on a busy machine can fire that late.
+ */
 const jumpMs = 5_000;
 
 /**
@@ -140,8 +142,8 @@ function watchWorld(
     const monotonicPassed = clock.monotonicMs() - monotonic;
     wall += wallPassed;
     monotonic += monotonicPassed;
-    // During sleep, the monotonic clock stops on some systems, so that the wall clock gets ahead of it. On
-    // others it keeps running, so that the timer fires late.
+    // Sleep shows in one of two ways. On some systems the monotonic clock stops during sleep, so the wall
+    // clock gets ahead of it. On other systems the monotonic clock keeps running, so the timer fires late.
     if (wallPassed - monotonicPassed > jumpMs || monotonicPassed > lookEveryMs + jumpMs) changed('slept');
     else if (monotonicPassed - wallPassed > jumpMs) changed('clock');
     const state = host.networkState();

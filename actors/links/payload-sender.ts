@@ -1,7 +1,8 @@
 /**
- * Sends the payloads of one link. A slow peer must not make the node queue a message for each version. So the
- * sender holds back one payload while the link has unsent bytes, or while too many other links have (see
- * `SendSlots`). A newer payload replaces the one that is held back.
+ * Sends payloads over one link. If the peer is slow, the node must not queue a message for every new version.
+ * So the sender holds a payload back while the link still has unsent bytes, or while too many other links
+ * have payloads in their buffers (see `SendSlots`). Only one payload is held back at a time: a newer one
+ * replaces it.
  */
 
 import type { SendVersion } from '../../machines/peer/peer-events.ts';
@@ -30,8 +31,8 @@ export class PayloadSender {
   // g[impl gossip.one-queued]
   send(wanted: SendVersion): void {
     const held = this.#held;
-    // The new payload was to be sent as a patch of the held one, which the peer will now never receive. So
-    // send it as a patch of the version on which the held payload was based.
+    // The new payload may be a patch on top of the payload that is held back, which the peer will now never
+    // receive. In that case, send the new payload as a patch on top of the held payload's own base.
     if (held !== null && wanted.base === held.hash)
       this.#held = { ...held, seq: wanted.seq, hash: wanted.hash };
     else if (held !== null || this.#parts.link.waitingBytes > 0) this.#held = wanted;
@@ -49,8 +50,8 @@ export class PayloadSender {
   };
 
   /**
-   * Called before the link closes. A payload that was held back is queued behind the link's unsent bytes. If
-   * it needs a send slot and none is free, it is dropped.
+   * Called just before the link closes. If a payload is held back, it is queued now, even though the link may
+   * still have unsent bytes. With `needsSlot`, the payload is dropped unless a send slot is free.
    */
   sendLast(options: { readonly needsSlot: boolean }): void {
     if (this.#held !== null) this.#write(this.#held, options);
@@ -74,15 +75,15 @@ export class PayloadSender {
   }
 
   /**
-   * The message to send, and its size. It is a patch from the version that the peer holds if such a patch is
-   * available, and otherwise the whole payload.
+   * Chooses the message to send, and returns it with its size. The message is a patch on top of the peer's
+   * version if such a patch is available, and otherwise the whole payload.
    */
   #lineOf(payload: CachedPayload, { base, baseSeq = 0 }: SendVersion) {
     const { cache } = this.#parts;
     const patch = base === null ? null : cache.patchFrom({ seq: baseSeq, hash: base }, payload);
     const line = patch ?? payload.line;
-    // A long patch from an older version counts as a whole payload when send slots are given out, because
-    // after an outage all members need such a patch at the same time.
+    // A peer that has missed several versions may need a long patch. For the limit on send slots, such a
+    // patch counts as a whole payload, because after an outage all members need one at the same time.
     const isLongCatchUp = base !== payload.patch?.base && line.length > announceFirstBytesMax;
     return { line, size: { bytes: line.length, isWhole: patch === null || isLongCatchUp } };
   }

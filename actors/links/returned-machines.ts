@@ -1,7 +1,8 @@
 /**
- * Notices that a machine still runs although it was removed and another machine took its label. Its apps may
- * serve customers and accept data, but get no more changes from the grove. The old machine cannot report this
- * itself, so the node that refuses its connection does.
+ * Detects a replaced machine that is still running. A machine is replaced when it is removed from the grove
+ * and another machine takes its label. The old machine's apps may still serve customers and accept data, but
+ * they get no more changes. The old machine can no longer send reports, so the node that refuses its
+ * connection reports it instead.
  */
 import { declareNote } from '../../src/node/ports/index.ts';
 import {
@@ -19,15 +20,15 @@ import { noteOf, orWarning } from '../store-failure.ts';
 const returnedNote = declareNote<readonly ReturnedMachine[]>('returnedMachines', []);
 
 /**
- * A refused machine keeps trying to connect. It is noted at most this often, because each update costs a
- * write and a report.
+ * A refused machine keeps trying to connect. Its attempts are recorded at most this often, because each one
+ * that is recorded costs a write and a report.
  */
 const notedEveryMs = 60 * 60_000;
 
 // g[impl report.returned]
 /**
- * Notes a former member's attempt to connect, if another member has its label now. Returns whether the note
- * has changed.
+ * Records that a former member has tried to connect, but only if another member has taken its label. Returns
+ * whether anything was stored.
  */
 export function noteReturnedMachine(
   { ports, cache, log }: Needs<'cache' | 'log', 'store' | 'clock'>,
@@ -39,8 +40,8 @@ export function noteReturnedMachine(
   const isFresh = ({ atMs }: ReturnedMachine) => Math.abs(clock.now() - atMs) < notedEveryMs;
   if (noted.some((one) => one.former === former && isFresh(one))) return false;
   const others = noted.filter((one) => one.former !== former);
-  // If the note is full of recent entries, leave it alone. Otherwise each attempt to connect would push
-  // another machine out of the note, and cost a write.
+  // If the stored list is full of recent entries, leave it unchanged. Otherwise each attempt to connect would
+  // push another machine off the list, and would cost a write.
   if (others.filter(isFresh).length >= returnedMachinesMax) return false;
   return orWarning(log, 'the return of a replaced machine could not be stored', false, () => {
     const removed = store.note(lastRemovedNote).findLast(({ fp }) => fp === fingerprint);

@@ -1,7 +1,8 @@
 /**
- * Carries a message one hop along a route that the leader has named, as diagnoses and `run` do.
+ * Diagnoses and the command `run` send their messages along a route, which is a list of linked nodes that the
+ * leader has chosen. This file forwards such a message by one hop.
  *
- * What must always hold: a node takes a message only on a route of its own leader, and only over the link of
+ * What must always hold: a node accepts a message only if the route starts at its own leader, and only from
  * its neighbour on that route.
  */
 import type { AnyActorRef } from 'xstate';
@@ -27,8 +28,8 @@ export function openRouteRelay<Message extends DiagnosisMessage | RunMessage>(
   }
 
   /**
-   * Whether the message is on a route of this node's leader, and came from the previous node on that route.
-   * The caller still has to verify the author's signature, after its own cheaper checks.
+   * Whether the message's route starts at this node's leader, and the message came from the previous hop.
+   * This does not verify the author's signature. The caller has to do that, after its own cheaper checks.
    */
   function isOnRoute(linkId: string, message: Message): boolean {
     const { membership, revoked } = noticesOf(system).supervisor;

@@ -17,15 +17,15 @@ import type { Timer } from '../timers.ts';
 export const waitingPayloadsMax = 32;
 export const waitingBytesMax = 64 * 1_048_576;
 /**
- * While some links wait for a send slot, the node checks at this interval how fast the links that hold a slot
- * are sending.
+ * While any link is waiting for a send slot, the node checks at this interval whether the links that hold the
+ * slots are sending fast enough.
  */
 export const slotLookMs = 30_000;
 
 assert(waitingPayloadsMax * versionLineBytesMax <= waitingBytesMax, 'the whole payloads fit the bytes');
 assert(2 * highestLimits.lineBytesMax <= waitingBytesMax, 'payloads of the highest capacity get slots');
 
-/** The size of a payload's line, and whether it counts as a whole payload or as a patch. */
+/** The size of the message that carries a payload, and whether it counts as a whole payload or as a patch. */
 interface LineSize {
   readonly bytes: number;
   readonly isWhole: boolean;
@@ -101,8 +101,8 @@ export class SendSlots {
   }
 
   /**
-   * Closes links that hold a slot and read too slowly. Otherwise peers that only answer keep-alives could
-   * block all slots for ever.
+   * Closes links that hold a send slot while their peer reads too slowly. Otherwise peers that answer
+   * keep-alives but read nothing could occupy all slots for ever.
    */
   #watchHolders(): void {
     const holders = [...this.#taken.values()].map((taken) => ({ taken, before: taken.link.waitingBytes }));
@@ -111,9 +111,9 @@ export class SendSlots {
       for (const { taken, before } of holders) {
         const { link, size } = taken;
         taken.looks += 1;
-        // For a payload above the default size limit, use the mean rate since the link took its slot, and not
-        // the rate of the last interval. Flow control lets such a payload through in bursts of half a window,
-        // which can be minutes apart on a slow connection.
+        // The rate is normally measured over the last interval. For a payload above the default size limit,
+        // use the average since the link took its slot. Flow control lets such a large payload through in
+        // bursts of half the receive window, and on a slow connection the bursts can be minutes apart.
         const read =
           size.bytes > versionLineBytesMax
             ? { bytes: size.bytes - link.waitingBytes, atMs: taken.looks * slotLookMs }

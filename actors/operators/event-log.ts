@@ -26,8 +26,8 @@ const unwrittenMax = 1_000;
 /** The number of stored events that are read at once for a subscriber that is behind. */
 const pageMax = 256;
 /**
- * If the log has an event of one of these types with a version's `seq`, that version is not missing from the
- * log.
+ * Each stored version should appear in the log in an event of one of these types. If it does not, subscribers
+ * have missed that version.
  */
 const typesOfVersion = ['grove.payload-applied', 'grove.joined', 'gap'];
 const timeDigits = 9;
@@ -64,8 +64,8 @@ export function createEventLog(parts: {
 
   function schedule(delayMs: number): void {
     const at = clock.monotonicMs() + delayMs;
-    // Keep a timer that fires sooner anyway. Also keep it while writes fail, so that new events do not
-    // shorten the pause before the next attempt to write.
+    // Leave the timer alone if it fires soon enough anyway. Also leave it alone while writes are failing, so
+    // that new events do not shorten the pause before the next attempt.
     if (timer.isSet && (failing || at >= dueAt)) return;
     dueAt = at;
     timer.set(delayMs, flush);
@@ -101,8 +101,9 @@ export function createEventLog(parts: {
     append,
     // i[impl events.answered]
     /**
-     * The last process may have stored this version, and died before it had written the version's event. In
-     * that case a `gap` event is logged, so that subscribers know that they have missed something.
+     * Logs a `gap` event if the log has no event for this version, so that subscribers know that they have
+     * missed something. That happens when the previous process stored the version, and died before it had
+     * written the event.
      */
     noteMissing(version: VersionHead) {
       if (kept.lacks(version)) append({ type: 'gap', seq: version.seq });
@@ -172,12 +173,12 @@ class KeptEvents implements EventSource {
   }
 
   /**
-   * Whether the event for this version is missing: the log reaches back to the time when the version was
-   * stored, but no event names it.
+   * Whether the event for this version is missing from the log. Returns false if the log does not reach back
+   * to the time when the version was stored.
    */
   lacks({ seq, receivedAt }: VersionHead): boolean {
     const storedMs = Date.parse(receivedAt);
-    // Allow for one second, because `receivedAt` is rounded down to a whole second.
+    // Add one second, because `receivedAt` is rounded down to a whole second.
     if (this.oldest === '' || this.oldest >= idAt(storedMs + 1_000, 0)) return false;
     for (
       let page = this.after(idAt(storedMs - 1, 0));

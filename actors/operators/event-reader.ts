@@ -12,7 +12,7 @@ export interface EventSource {
   readonly lostTo: string;
   /** Id of the oldest stored event; empty when the log is empty. */
   readonly oldest: string;
-  /** Whether an event is still held in memory. */
+  /** Whether this event is still in memory, waiting to be written to the store. */
   holds(id: string): boolean;
   /**
    * The next events after `since`, oldest first. An empty list means the end of the log, and null means that
@@ -33,14 +33,14 @@ export class EventReader {
   #advancing = false;
 
   /**
-   * Delivery begins after the event `since`. An empty string begins with the oldest event, and null with the
-   * next new one.
+   * Delivery begins after the event with the id `since`. Pass an empty string to begin with the oldest event,
+   * or null to get only new events.
    */
   constructor(source: EventSource, since: string | null, deliver: (delivery: EventDelivery) => boolean) {
     this.#source = source;
     this.#deliver = deliver;
-    // A killed process may have delivered events that it never wrote, so `since` may be later than the newest
-    // event in the log. In that case, resume with the next new event.
+    // `since` may be later than the newest event in the log, because a process that was killed may have
+    // delivered events that it never stored. In that case, resume with the next new event.
     this.#cursor = since === null || since > source.newest ? source.newest : since;
     if (since !== null && since !== '' && since < source.oldest && !source.holds(since))
       this.#gapTo = source.oldest;
@@ -73,7 +73,8 @@ export class EventReader {
    */
   appended(event: StoredEvent, before: string): void {
     if (this.#takes() && !this.#advancing && this.#cursor === before && this.#gapTo === null) {
-      // If the subscriber causes further events, they are delivered only after it has returned.
+      // The subscriber's callback may cause further events. This flag delays them until the callback has
+      // returned.
       this.#advancing = true;
       this.#pass(event);
       this.#advancing = false;

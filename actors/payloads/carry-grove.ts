@@ -1,7 +1,7 @@
 /**
  * When a grove has lost its leader, a member can found a new grove from it. This file prepares what the new
- * grove inherits: members, groups, values, the leader's `FileRecord`, and the secrets that this node can
- * decrypt.
+ * grove inherits: the members, groups and values, and the secrets that this node can decrypt. The new grove
+ * also inherits the `FileRecord`, which lists the changes that were made outside params files.
  */
 import type { Found } from '../../machines/events.ts';
 import {
@@ -26,10 +26,10 @@ export interface CarriedGrove {
 
 // g[impl secret.prepared]
 /**
- * Prepares the content that a new grove inherits, without side effects. Call it before leaving the old grove,
- * because leaving deletes the members' public keys, which are needed to encrypt the secrets for them. A
- * refusal means that the new grove cannot be founded. The generator yields whenever the event loop should
- * have a turn.
+ * Prepares the content that a new grove inherits, without side effects. Call it before leaving the old grove:
+ * it needs the members' public keys to encrypt the secrets for them, and leaving deletes those keys. A
+ * refusal means that the new grove cannot be founded. The generator yields now and then to let the event loop
+ * run.
  */
 export function* carryWork(
   { ports, links, work }: Needs<'links' | 'work', 'store' | 'signer' | 'random' | 'clock'>,

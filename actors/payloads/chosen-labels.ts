@@ -1,12 +1,14 @@
 /**
- * The leader's record of the labels that an admin chose.
+ * The leader records which labels an admin has chosen, and for which keys.
  *
  * A params file names a site by its label, so the machine with that label gets the site's secrets. That can
- * go wrong in two ways. A machine that enrols with a token can influence its label, through its host name or
- * the moment at which it joins, and so could pose as a site that has not joined yet. And if a label belonged
- * to another machine before, the params file may still list that machine's secrets under the label.
+ * go wrong in two ways:
+ * - A machine that enrols with a token can influence its label, through its host name or the moment at which
+ *   it joins. So it could pose as a site that has not joined yet.
+ * - If the label belonged to another machine before, the params file may still list that machine's secrets
+ *   under it.
  *
- * What must always hold: a label is recorded for a key only by an admin's `invite` or `rename`.
+ * What must always hold: only an admin's `invite` or `rename` records a label for a key.
  */
 import type { PublishRequest } from '../../machines/publisher/publisher-events.ts';
 import type { GroveStore } from '../../src/node/ports/index.ts';
@@ -15,9 +17,11 @@ import type { Member, Payload } from '../../src/node/protocol/types.ts';
 
 // g[impl secret.own-label]
 /**
- * Records the label that an `invite` or a `rename` gives to a key. The change must be valid on top of
- * `before`. A label that another key had earlier is not recorded for the new key at once. The admin has to
- * confirm it, by renaming the member to the label that it already has.
+ * Records that an admin has given a label to a key, with `invite` or `rename`. The caller must have checked
+ * that the change is valid for the payload `before`.
+ *
+ * If the label belonged to another key before, it is not recorded yet. The admin has to confirm the label
+ * first, by running `rename` once more with the same label.
  */
 export function noteChosenLabel(
   store: GroveStore,
@@ -34,9 +38,9 @@ export function noteChosenLabel(
 }
 
 /**
- * Returns a function that tells whether a member's label was chosen by an admin, was reused from a former
- * member, or has an unknown origin. It reads the former labels at most once, because a params file may give
- * secrets to thousands of members.
+ * Returns a function that tells where a member's label came from: an admin chose it, it was reused from a
+ * former member, or its origin is unknown. The function reads the former labels from the store at most once,
+ * because a params file may give secrets to thousands of members.
  */
 export function labelOrigins(store: GroveStore): (member: Member) => LabelOrigin {
   let former: ReadonlySet<string> | undefined;

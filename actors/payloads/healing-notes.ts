@@ -1,14 +1,14 @@
 /**
- * Reads the notes that the store keeps after it has rebuilt a damaged database (a healing), and derives the
- * store's problem codes for reports.
+ * Reads what the store has recorded about rebuilding a damaged database (healing). Also turns the store's
+ * condition into problem codes for reports.
  */
 import type { GroveFloor, GroveStore } from '../../src/node/ports/index.ts';
 import { declareNote, rejoinRouteNote } from '../../src/node/ports/index.ts';
 import type { StoreCondition } from '../../src/node/ports/store-care.ts';
 
 /**
- * On the leader: for each member, by fingerprint, the id of the data loss that an operator has dismissed.
- * Such a loss can happen when a member rebuilds a damaged database.
+ * A member that rebuilds a damaged database may lose data, and an operator can dismiss that problem on the
+ * leader. The leader stores the id of each member's dismissed loss here, by fingerprint.
  */
 export const dismissedLossesNote = declareNote<{ readonly [fingerprint: string]: string }>(
   'dismissedLosses',
@@ -16,9 +16,9 @@ export const dismissedLossesNote = declareNote<{ readonly [fingerprint: string]:
 );
 
 /**
- * A node that leaves a grove keeps the highest version that it held (the floor), as rollback protection. A
- * member that has rebuilt its database may leave before it has got a payload back. Its floor is then the
- * version that its recovery file recorded, which this function returns.
+ * When a node leaves a grove, it remembers the highest version that it held (the floor), as rollback
+ * protection. A member that has just rebuilt its database may have no payload yet when it leaves. For that
+ * case, this returns a floor from the version that the member's recovery file had recorded.
  */
 export function floorOfRejoinRoute(store: GroveStore): GroveFloor | null {
   const rejoinRoute = store.note(rejoinRouteNote);
@@ -34,8 +34,8 @@ export function floorOfRejoinRoute(store: GroveStore): GroveFloor | null {
 
 // g[impl healing.unwritable] g[impl healing.unrecorded]
 /**
- * The problem codes for the store's condition. A store that works on a copy in memory never reports a lost
- * version, because the disk may still have that version.
+ * Returns the problem codes that describe the store's condition. `version-lost` is not reported while the
+ * store cannot write and works on a copy in memory, because the disk may still have the version.
  */
 export function storageCodes(
   { disk, access, unwritable, unrecorded, damage }: StoreCondition,
@@ -44,8 +44,8 @@ export function storageCodes(
   return [
     ...(disk === null ? [] : [`disk-${disk}`]),
     ...(access === 'denied' ? ['store-denied'] : []),
-    // Send `store-unreadable` also when access is denied. The leader acts only on this code, and
-    // `store-denied` just names the cause.
+    // If access is denied, report `store-unreadable` as well as `store-denied`. The leader reacts only to
+    // `store-unreadable`, and `store-denied` just explains the cause.
     ...(access === undefined ? [] : ['store-unreadable']),
     ...(damage === null ? [] : ['store-damaged']),
     ...(unrecorded === undefined ? [] : ['record-unwritable']),

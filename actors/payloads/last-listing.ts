@@ -1,20 +1,23 @@
-/** Finds stored payloads: the newest one that lists a node, and the one that an operator names. */
+/**
+ * Searches the stored payloads, either for the newest payload in which a node was a member, or for a version
+ * that an operator names.
+ */
 import type { GroveStore, StoredVersion } from '../../src/node/ports/index.ts';
 import { payloadView, refuse, unknownParts } from '../../src/node/protocol/index.ts';
 import type { Member, Payload, Refusal, Result, VersionId } from '../../src/node/protocol/types.ts';
 
 /**
- * The number of payloads that one query reads. It is small, because a removed node is usually listed in the
- * second newest payload.
+ * The number of payloads that one query reads. It is small, because the search usually ends early: a removed
+ * node was typically still a member in the second newest payload.
  */
 const readAtOnce = 2;
 
 interface LastListing {
   readonly version: VersionId;
   readonly payload: Payload;
-  /** The node as this payload lists it. */
+  /** The node's entry in this payload's list of members. */
   readonly own: Member;
-  /** The parts of the payload that this program does not know, because a newer one wrote them. */
+  /** The parts of the payload that this release does not know, because a newer release wrote them. */
   readonly unknown: readonly string[];
 }
 
@@ -27,8 +30,9 @@ export function lastListing(store: GroveStore, fingerprint: string): LastListing
 }
 
 /**
- * The version from which a recovery or a new grove takes its content. It is `from`, or by default the last
- * version that listed this node.
+ * Chooses the version whose content is used when this node takes over with the recovery key, or founds a new
+ * grove. The operator can name it with `from`. The default is the last version in which this node was a
+ * member.
  */
 export function trustedVersion(
   store: GroveStore,

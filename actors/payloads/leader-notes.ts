@@ -1,6 +1,8 @@
 /**
- * When a node stores a payload, it also keeps notes about the grove's leaders: which of them created the
- * recovery key, where that key is kept, and whether the current leader is a member that had been removed.
+ * Facts about the grove's leaders that a node records whenever it stores a payload:
+ * - which leader created the recovery key;
+ * - where the recovery key is kept;
+ * - whether the current leader is a node that had been removed from the grove.
  */
 import type { GroveStore, NoteChanges } from '../../src/node/ports/index.ts';
 import { declareNote } from '../../src/node/ports/index.ts';
@@ -23,8 +25,8 @@ export const recoveryKeyOriginNote = declareNote<RecoveryKeyOrigin | null>('reco
 export const recoveryKeyPlaceNote = declareNote<RecoveryKeyPlace | null>('recoveryKeyPlace', null);
 
 /**
- * The changes to the notes on the recovery key and on a removed leader, when the payload `next` replaces
- * `current`.
+ * Returns the writes that update the stored facts about the grove's leaders and its recovery key, when the
+ * payload `next` replaces `current`.
  */
 export function leaderNotes(
   store: GroveStore,
@@ -57,8 +59,8 @@ export function leaderNotes(
 }
 
 /**
- * Who made the grove's recovery key, according to the stored note or else the history. Null if the grove has
- * no recovery key.
+ * Which leader created the grove's recovery key. If the store has no record of that, the history is searched.
+ * Null if the grove has no recovery key.
  */
 export function storedKeyOrigin(store: GroveStore, current: Payload): RecoveryKeyOrigin | null {
   return current.recovery_key === undefined
@@ -75,8 +77,8 @@ export function keyPlaceInHistory(store: GroveStore, current: Payload): Recovery
 }
 
 /**
- * The payloads just before and after the recovery key was added. Earlier releases stored no note of that, so
- * the history is searched.
+ * Searches the history for the payloads just before and just after the recovery key was added. This is needed
+ * because earlier releases did not record who had created the key.
  */
 function keyInHistory(store: GroveStore, current: Payload): readonly [Payload | null, Payload] {
   let oldest = current;

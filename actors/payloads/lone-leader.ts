@@ -1,13 +1,15 @@
 /**
- * Detects that the members may have newer versions than this leader, or may follow another leader. Reporting
- * a publish as successful would then be wrong.
+ * Detects a leader that may be cut off from its grove. Such a leader must not tell the operator that a
+ * publish has succeeded. There are two cases:
+ * - A leader that was restored or copied may lack versions that the members have. Its next versions would
+ *   reuse their numbers. When the leader and the members meet, the changes of one side replace those of the
+ *   other.
+ * - A former leader that was revoked reaches no member at all.
  *
- * A restored or copied leader may lack versions that only the members have. Its next versions would reuse
- * their numbers, and when the two sides meet, one side's changes replace the other's. A former leader that
- * was revoked reaches nobody at all. The node has no proof in either case, so both refusals are guards, which
- * an operator can accept.
+ * The node has no proof in either case. So it refuses the change with a guard, which an operator can
+ * override.
  *
- * The facts are read when a change is drafted, not when it is requested, because a change may wait for 30 s
+ * These checks run when a change is drafted, not when it is requested. A change may wait for 30 s in between,
  * and members may report in that time.
  */
 import { isAhead } from '../../machines/index.ts';
@@ -23,15 +25,18 @@ import type { RollCall } from './roll-call.ts';
 import { rollCallNote } from './roll-call.ts';
 
 /**
- * Set if this leader's database is a copy, and no member has sent the leader a hello since. The value is the
- * number of the version that the copy held.
+ * Set from the moment that this leader's database turns out to be a copy, until a member sends the leader a
+ * hello. The value is the number of the version that the copy held.
  */
 export const copiedSeqNote = declareNote<number | null>('copiedSeq', null);
 
 /**
- * Set if the database is a copy. `seq` is the version that it held when it was copied. `isOutdated` means
- * that the original node has published later versions, so the leader was duplicated and not moved. The
- * original may have revoked operator keys and tokens since, so the copy has to suspend them.
+ * Set if this node's database is a copy of another database. `seq` is the version that it held when it was
+ * copied.
+ *
+ * `isOutdated` means that the original node has published later versions, so the leader was duplicated and
+ * not moved. The original may also have revoked operators' keys and tokens in that time, so the copy has to
+ * suspend its keys and tokens.
  */
 export const copyNote = declareNote<{ readonly seq: number; readonly isOutdated?: true } | null>(
   'copy',
@@ -40,9 +45,11 @@ export const copyNote = declareNote<{ readonly seq: number; readonly isOutdated?
 
 // g[impl leader.copied]
 /**
- * Marks a copied database as outdated when a peer sends a later version that was signed with this node's own
- * key. A node that has rebuilt its database from its recovery file is exempt. It also gets its own versions
- * back from peers, but it has not missed any revocation of an operator's key or token.
+ * If this node's database is a copy, a peer may send a later version that is signed with this node's own key.
+ * That shows that the original node has kept publishing, so this marks the copy as outdated.
+ *
+ * A node that has rebuilt its database from its recovery file is not marked. It gets its own versions back
+ * from peers too, but it has not missed the revocation of any operator's key or token.
  */
 export function outdatedCopyNotes(
   { store, signer }: Pick<GrovePorts, 'store' | 'signer'>,
@@ -56,10 +63,12 @@ export function outdatedCopyNotes(
 // g[impl leader.restored-alone] g[impl leader.copied]
 /**
  * The guard `holding` stops a restored or copied leader from publishing before it has heard from a member.
- * Returns whether the guard applies because of a restore or of a copy, or null if it does not apply.
+ * This returns the cause if the guard applies, and otherwise null.
  *
- * It applies while the leader's version `seq` is still the one from the backup or copy, the grove has other
- * members, and neither a member's hello nor an operator has ended the guard.
+ * The guard applies while all of the following are true:
+ * - the leader's version `seq` is still the one from the backup or copy;
+ * - the grove has other members;
+ * - no member has sent a hello, and no operator has accepted the guard.
  */
 export function aloneAfter(
   store: GroveStore,
@@ -76,9 +85,9 @@ export function aloneAfter(
 }
 
 /**
- * Ends the guard `holding` for good, so that a restored or copied leader may publish without having heard
- * from a member. Publishing a version ends the guard without this call, because the guard applies only to the
- * version from the backup or copy.
+ * Permanently lifts the guard `holding`, which stops a restored or copied leader from publishing before it
+ * has heard from a member. This call is not needed after publishing a version, because the guard applies only
+ * while the version from the backup or copy is in force.
  */
 export function endHolding(store: GroveStore): void {
   const rollCall = store.note(rollCallNote);
@@ -88,16 +97,16 @@ export function endHolding(store: GroveStore): void {
 }
 
 /**
- * Returns the function to call whenever a peer sends its hello. The first hello from any member ends the
- * guard `holding`, which stops a restored or copied leader from publishing. This is stored, so that it
- * survives a restart.
+ * Returns a function to call whenever a peer sends its hello. A restored or copied leader may not publish
+ * before it has heard from a member (the guard `holding`). The first hello from a member lifts that guard,
+ * and the function stores this so that it survives a restart.
  */
 export function greetingRecorder({ ports: { store }, log }: Needs<'log', 'store'>) {
   let isDone = false;
   return (fingerprint: string): void => {
     if (isDone) return;
     isDone = orWarning(log, 'the first greeting after a start could not be noted', false, () => {
-      // A former member can send a hello too, which must not end the guard.
+      // Ignore a hello from a former member. Only a current member may lift the guard `holding`.
       if (!store.inForce()?.payload.members.some(({ fp }) => fp === fingerprint)) return false;
       endHolding(store);
       return true;
@@ -107,8 +116,9 @@ export function greetingRecorder({ ports: { store }, log }: Needs<'log', 'store'
 
 // g[impl removal.told-alone]
 /**
- * Whether some linked member still accepts this node as its leader. A member with a newer version does not
- * count: it may have removed this node, and would still send it a hello and keep the link for a moment.
+ * Whether at least one linked member still accepts this node as its leader. A member with a newer version
+ * does not count. That version may have removed this node, and the member would still send a hello and keep
+ * the link open for a moment.
  */
 export function isFollowed(notices: Readonly<Notices>): boolean {
   return greetedMembers(notices).some(({ ahead }) => !isAhead(notices.supervisor, ahead));

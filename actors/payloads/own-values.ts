@@ -1,6 +1,7 @@
 /**
- * Derives from a payload the database rows that this node's apps read: the node's label, and the value of
- * each param as it applies to this node, including values set on the node or its groups.
+ * Derives from a payload the database rows that this node's apps read. The rows hold the node's label and the
+ * value of each param for this node. A value that is set on the node or on one of its groups overrides the
+ * grove's value.
  */
 import type { FollowedRows } from '../../src/node/ports/index.ts';
 import {
@@ -15,9 +16,11 @@ import type { GrovePorts } from '../grove-ports.ts';
 
 // g[impl levels.removal]
 /**
- * Returns the rows of params to store with a payload, and the names of those that change. If the payload
- * removes this node, the node keeps its old rows. Such a payload no longer has the values that were set on
- * the node or its groups, and the grove-wide values were never meant for it.
+ * Returns this node's rows of params for the payload `next`, and the names of the params that change.
+ *
+ * If the payload removes this node, the node keeps its old rows. Such a payload no longer has the values that
+ * were set on the node or its groups. The node would fall back to the grove-wide values, which were never
+ * meant for it.
  */
 export function nextRows(
   { store, signer: { fingerprint } }: Pick<GrovePorts, 'store' | 'signer'>,
@@ -42,7 +45,8 @@ function ownRows(payload: Payload, fingerprint: string, label: string): Followed
 
 function changedValues(previous: Payload | null, next: Payload, fingerprint: string): readonly string[] {
   const [before, after] = [previous && payloadFor(previous, fingerprint), payloadFor(next, fingerprint)];
-  // Remove duplicates: a param that has become a secret is in both lists.
+  // Remove duplicates: a plain param that has become a secret counts both as a changed param and as a changed
+  // secret.
   return [
     ...new Set([...changedParams(before?.params ?? [], after.params), ...changedSecrets(before, after)]),
   ];
@@ -59,9 +63,9 @@ function labelIn(payload: Payload | null, fingerprint: string): string | undefin
 
 // g[impl levels.after-upgrade]
 /**
- * Rewrites this node's rows of params from the payload when the store is opened. A repair of the store may
- * have written the grove-wide values in place of those set on this member, because the store does not know
- * which member this node is.
+ * Rewrites this node's rows of params from the payload, after the store has been opened. The store may have
+ * repaired those rows while it opened, but it does not know which member this node is. So it may have written
+ * the grove-wide values in place of the values that are set on this member.
  */
 export function restoreOwnRows(
   { store, signer }: Pick<GrovePorts, 'store' | 'signer'>,

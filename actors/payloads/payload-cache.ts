@@ -1,6 +1,6 @@
 /**
- * Verified payloads in memory, by hash. Machines name a payload by its hash, and actors take its bytes from
- * here. Each payload is encoded as a line once for all links.
+ * Keeps verified payloads in memory, by hash. Statecharts refer to a payload only by its hash, and actors
+ * look its content up here. Each payload is encoded as a message only once, and all links share the result.
  */
 import type { GroveStore, KeptPayload, Signer } from '../../src/node/ports/index.ts';
 import {
@@ -18,19 +18,19 @@ import type { JsonObject, Payload, VersionId } from '../../src/node/protocol/typ
 import type { PatchBase, PayloadWork } from './payload-work.ts';
 
 /**
- * The most payloads that are cached. This is room for the newest payload, its predecessor, both sides of a
- * fork, and some received payloads that are still being judged.
+ * The most payloads that are cached. That is enough for the newest payload, its predecessor, both sides of a
+ * fork, and some received payloads that are still being checked.
  */
 const cachedMax = 8;
 /**
- * This many payloads are kept even above `cachedBytesMax`: the payload in force, its predecessor, and one
- * received payload that is still being judged.
+ * The cache keeps at least this many payloads, even if they exceed `cachedBytesMax`. That is enough for the
+ * payload in force, its predecessor, and one received payload that is still being checked.
  */
 const cachedMin = 3;
 const cachedBytesMax = 8 * 1_048_576;
 /**
- * The number of cached patches from older versions. A few are enough, because members that reconnect after
- * one outage have missed the same versions.
+ * How many patches are cached for peers that have missed several versions. A few are enough, because members
+ * that reconnect after the same outage have missed the same versions.
  */
 const catchUpsMax = 16;
 const catchUpBytesMax = 8 * 1_048_576;
@@ -44,8 +44,8 @@ interface PatchLine {
 export type PayloadCache = ReturnType<typeof createPayloadCache>;
 
 /**
- * Creates a node's payload cache. `own` supplies the leader's key for this node's own payloads, because an
- * old store may lack that key.
+ * Creates a node's payload cache. `own` is this node's key. An old database may lack the leader's public key,
+ * so the cache fills it in for payloads that this node has signed.
  */
 export function createPayloadCache(
   store: GroveStore,
@@ -55,7 +55,10 @@ export function createPayloadCache(
   const entries = new Map<string, CachedPayload>();
   /** The most recently used entry of the cache. */
   let latest: CachedPayload | null = null;
-  /** The results of `patchFrom` for one payload, by their base. */
+  /**
+   * Caches the results of `patchFrom`, for one target payload at a time. `lines` is keyed by the hash of the
+   * patch's base.
+   */
   let catchUps = { payload: latest as CachedPayload | null, lines: new Map<string, Uint8Array | null>() };
 
   function keep(payload: CachedPayload): CachedPayload {
@@ -77,8 +80,8 @@ export function createPayloadCache(
     { hash, canonical }: Pick<PayloadDigest, 'hash' | 'canonical'>,
   ): CachedPayload {
     const known = entries.get(hash);
-    // The cached entry is reused only if its signature is the same. The leader signs a payload once, so one
-    // of two different signatures is forged.
+    // Reuse a cached entry with this hash only if its signature is the same too. The leader signs each
+    // payload only once, so if the signatures differ, one of them is forged.
     const lacksKey = known?.signed.leader_key === null && signed.leader_key !== null;
     if (known?.signed.signature === signed.signature && !lacksKey) return keep(known);
     // g[impl store.unknown-key]
@@ -89,9 +92,9 @@ export function createPayloadCache(
   }
 
   /**
-   * Caches and returns the patch from the previous payload to this one, if the patch is shorter than the
-   * payload. `received` is the patch that a peer sent, which is reused if it applies to the same previous
-   * payload.
+   * Returns the patch that turns the payload `previous` into `payload`, and caches it. Returns null if the
+   * patch would not be shorter than the payload. If a peer has sent a patch with the same base, pass it as
+   * `received`, and it is reused.
    */
   function patch(payload: CachedPayload, previous: VersionId, received?: PatchLine): PatchLine | null {
     const base = entries.get(previous.hash);
@@ -124,12 +127,12 @@ export function createPayloadCache(
   }
 
   /**
-   * Looks in the history for the payload from which a patch is to be made. It is not put into the cache,
-   * because it would evict newer payloads.
+   * Finds the base for a patch in the history. The base is not put into the cache, because it would evict
+   * newer payloads.
    *
-   * A peer that receives a patch assumes that this node had the base in force too, and leaves it to this node
-   * to tell the leader if the base was lost (see `replacedBy`). So a payload that was set aside, or verified
-   * but never applied, must not serve as a base.
+   * Only a payload in the history may serve as a base, never one that was set aside or that was verified but
+   * not applied. The receiver of a patch assumes that the sender had the base in force too. It relies on the
+   * sender to tell the leader if the base's changes were lost (see `replacedBy`).
    */
   function findBase({ seq, hash }: VersionId): PatchBase | null {
     const stored = store.payloadAt(seq);
@@ -176,8 +179,8 @@ export function patchBaseOf({ hash, canonical, signed }: CachedPayload): PatchBa
 }
 
 /**
- * A payload in the cache. Its typed form and its encoded `version` message are computed on first use, because
- * most payloads are forwarded as patches, and some are invalid.
+ * A payload in the cache. Its typed form and its encoded `version` message are computed only on first use.
+ * They are often not needed, because most payloads are forwarded as patches, and some turn out to be invalid.
  */
 export class CachedPayload {
   readonly hash: string;
@@ -185,8 +188,8 @@ export class CachedPayload {
   /** The payload as canonical JSON, without the domain prefix that is added for signing. */
   readonly canonical: Uint8Array;
   /**
-   * This payload as a patch of the previous one. Null if there is no patch, or if it is not shorter than the
-   * whole line.
+   * The patch that turns the previous payload into this one. Null if there is no patch, or if it is not
+   * shorter than the whole payload.
    */
   patch: PatchLine | null = null;
   readonly #work: PayloadWork;
@@ -210,7 +213,7 @@ export class CachedPayload {
   }
 
   // g[impl gossip.version-line]
-  /** The `version` line without its newline. */
+  /** The encoded `version` message that carries this payload, without the final newline. */
   get line(): Uint8Array {
     const { payload, signature, leader_key } = this.signed;
     this.#line ??= this.#work.encodeVersionLine(
@@ -223,9 +226,9 @@ export class CachedPayload {
   }
 
   /**
-   * The `roster` message to send before a payload above the default size limit. It proves the grove's raised
-   * limit to a node that knows neither that limit nor this member. Null if the payload fits the default
-   * limit.
+   * The `roster` message that is sent ahead of this payload if the payload exceeds the default size limit,
+   * and otherwise null. The receiver may not know yet that the grove has raised its limit, or that the sender
+   * is a member. The roster proves the raised limit to such a receiver.
    */
   get roster(): Uint8Array | null {
     const { leader_key } = this.signed;

@@ -1,6 +1,6 @@
 /**
- * The expensive work on payloads and lines, as functions that depend on their arguments only. A simulation of
- * many nodes caches the results for all of them.
+ * The expensive operations on payloads and messages, such as parsing, hashing and diffing. They are pure
+ * functions, so a simulation of many nodes can compute each result once and share it between the nodes.
  */
 import {
   diffCanonical,
@@ -28,7 +28,8 @@ export interface PayloadWork {
   readonly encodeVersionLine: typeof encodeVersionLine;
   readonly diffPayloads: typeof diffPayloads;
   /**
-   * Finds the difference ahead of time, so that `encodePatch` with the same arguments has little left to do.
+   * Computes the difference in advance, so that a later call of `encodePatch` with the same arguments is
+   * quick.
    */
   preparePatch(base: PatchBase, next: Uint8Array, bounds: PatchBounds): void;
   /** Encodes the difference between `base` and `next` as a `patch` line. */
@@ -36,13 +37,13 @@ export interface PayloadWork {
   /** Rebuilds the `version` message from a patch and its base. Null if the patch does not fit the base. */
   applyPatch(patch: PatchMessage, base: PatchBase): VersionMessage | null;
   reportSignedBytes(report: Report): Uint8Array;
-  /** The fingerprint of a report's key. */
+  /** Returns the fingerprint of a report's author, given the public key in the report. */
   authorOf(key: string, sha256: (bytes: Uint8Array) => string): string;
 }
 
 interface PatchBounds {
   readonly splicesMax: number;
-  /** The grove's capacity, or undefined if it is the default. */
+  /** The grove's size limit for payloads, or undefined if it has the default limit. */
   readonly capacityBytes: number | undefined;
 }
 
@@ -83,9 +84,9 @@ export function workWithin(limits: PayloadLimits): PayloadWork {
 }
 
 /**
- * Caches the fingerprint of each report's key, because hashing the key would be the main cost of handling a
- * report that is already known. The cache is cleared when it is full. It has room for all members, so only
- * the keys of non-members can fill it.
+ * Caches the fingerprint of each report's key. Otherwise hashing the key would be the main cost of handling a
+ * report that is already known. The cache is cleared when it is full. It has room for all members, so that
+ * happens only if reports arrive with the keys of many non-members.
  */
 function cachedAuthors(keysMax: number): PayloadWork['authorOf'] {
   const authors = new Map<string, string>();

@@ -1,7 +1,7 @@
 /**
- * Encrypts (wraps) the keys of secrets for each member in short steps, before a change of a large grove is
- * drafted. Doing it all at once takes a fifth of a second for a thousand members, during which the node would
- * answer nobody.
+ * The key of a secret has to be encrypted (wrapped) separately for each member that may read the secret. For
+ * a thousand members that takes a fifth of a second, during which the node would not respond. So before a
+ * change of a large grove is drafted, this file wraps the keys in short steps.
  */
 import {
   fillKeyCache,
@@ -22,14 +22,16 @@ import { leaderSealer } from './secret-sealer.ts';
 const keysPerTurn = 100;
 const sharedTurnMembersMax = 500;
 /**
- * Preparing the keys for a preview starts over whenever another version is published meanwhile. This limits
- * the number of such rounds.
+ * If another version is published while the keys for a preview are being prepared, the preparation starts
+ * over. This is the maximum number of attempts.
  */
 const roundsMax = publishQueueMax;
 
 type KeyNeeds = Needs<'work' | 'reportedKey', 'store' | 'signer' | 'random' | 'clock'>;
 
-/** A change, with the options of its draft that decide which keys it needs. */
+/**
+ * A change that is about to be drafted, together with the options that decide which keys the draft will need.
+ */
 interface PlannedDraft {
   readonly change: Change;
   readonly secretValues: readonly string[];
@@ -38,22 +40,24 @@ interface PlannedDraft {
 
 // g[impl secret.prepared]
 /**
- * Fills the key cache for a draft on top of `base`. It yields whenever the event loop should have a turn,
- * which never happens for a few keys in a small grove.
+ * Wraps the keys that a change of `base` will need, and puts them into the key cache. It yields now and then
+ * to let the event loop run. In a small grove with few keys, it never yields.
  */
 export function* keysForDraft(needs: KeyNeeds, base: Payload, planned: PlannedDraft): Generator<void> {
   if (planned.leavesOut === true || !isPreviewedOn(base, planned.change)) {
-    // Yield first, because the request's own checks have already used up this turn of the event loop.
+    // Yield before starting, because validating the request has already blocked the event loop for a while.
     if (isLarge(base)) yield;
     yield* prepareOn(needs, base, planned);
   }
-  // Yield so that the links are served before the draft and the commit, which block the event loop longest.
+  // Yield once more, so that the links are served before the change is drafted and committed. Those two steps
+  // block the event loop the longest.
   if (isLarge(base)) yield;
 }
 
 /**
- * Like `keysForDraft`, but for a preview outside the publisher. Other versions may be published between the
- * turns, so the work is repeated until the cache fits the payload that is then in force.
+ * Like `keysForDraft`, but for a preview. A preview runs outside the publisher, so other versions may be
+ * published whenever this generator yields. It therefore repeats the work until the cached keys match the
+ * payload in force.
  */
 export function* keysForPreview(
   needs: KeyNeeds,
@@ -72,11 +76,11 @@ export function* keysForPreview(
 }
 
 /**
- * Wraps the keys of secrets for a takeover that goes ahead whatever the members say, such as one with the
- * recovery key. The publisher never pauses such a takeover, so the keys are prepared before it is requested.
+ * Wraps the keys of secrets for a forced takeover, which uses the recovery key or `--although-removed`. The
+ * publisher never pauses during a forced takeover, so the keys are prepared before the request reaches it.
  *
- * A peer cannot prolong this work by sending new versions. The work is done only once, and the new keys are
- * then reserved for whichever payload is in force at the end.
+ * A peer cannot prolong this work by sending new versions. The keys are wrapped only once, and are then used
+ * with whichever payload is in force at the end.
  */
 export function* keysForOverride(
   needs: KeyNeeds,
@@ -96,8 +100,8 @@ export function isLarge({ members }: Payload): boolean {
 }
 
 /**
- * Wraps the keys that a change needs on top of `current`. If the same change was already prepared on top of
- * the payload `earlier`, the keys reserved there are reused.
+ * Wraps the keys that are needed to apply a change to `current`. If the same change was prepared before for
+ * the payload `earlier`, the keys that were generated then are reused.
  */
 function* prepareOn(
   { ports, work, reportedKey }: KeyNeeds,
@@ -110,8 +114,8 @@ function* prepareOn(
   if (secretsCount * (current.members.length + proved.length) <= keysPerTurn) return { hasPaused: false };
   openReserve(current, earlier);
   const { signer, clock } = ports;
-  // Remember each member's public key. New reports may arrive between the steps, and each step has to use the
-  // public keys with which it was planned.
+  // Remember the first public key that is found for each member. New reports may arrive while this generator
+  // is paused, but each step has to use the public keys with which it was planned.
   const seen = new Map<string, string | null>();
   const keyAsPlanned = (fingerprint: string) => {
     const key = seen.get(fingerprint) ?? reportedKey(fingerprint);
@@ -120,8 +124,9 @@ function* prepareOn(
   };
   const sealer = leaderSealer(ports, current, keyAsPlanned, proved);
   let hasSteps = false;
-  // Plan the keys in the order in which the draft needs them. The draft first gives the current grove key to
-  // the members that lack it. Only then does it replace that key, if a former member may know it.
+  // Plan the keys in the order in which the draft needs them. The grove key protects the grove's secrets. The
+  // draft first gives the current grove key to the members that lack it. After that, it replaces the grove
+  // key if a former member may know it (`leavesOut`).
   for (const isRenewed of new Set([false, leavesOut]))
     for (const step of planKeys(current, change, sealer, keysPerTurn, isRenewed)) {
       yield;
@@ -135,8 +140,8 @@ function* prepareOn(
 }
 
 /**
- * Runs `steps`, each of which yields the number of keys that it wrapped, and yields to the event loop after
- * every `keysPerTurn` keys.
+ * Runs the generator `steps`, which yields the number of keys that it has wrapped in each step. After every
+ * `keysPerTurn` keys, this function yields to let the event loop run.
  */
 export function* inTurns<Value>(
   steps: Generator<number, Value>,

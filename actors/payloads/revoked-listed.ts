@@ -1,10 +1,13 @@
 /**
- * A grove that is founded from an older version of a former grove may list members again that were revoked
- * after that version. This file keeps new secrets from reaching them by accident.
+ * A new grove can be founded from an older version of a former grove. Members that were revoked after that
+ * version are then members again. This file keeps new secrets from reaching them by accident.
  *
- * Only a node that held the revoking version knows of this. It keeps a note and reports the problem
- * `revoked-listed`, and the leader then refuses the next secret with a guard. If such a member has received a
- * new secret, an operator must have accepted that guard, so the member is no longer reported.
+ * Only a node that held the version with the revocation knows which members these are. That node stores their
+ * fingerprints and reports the problem `revoked-listed`. The leader then refuses the next secret with a
+ * guard.
+ *
+ * Once such a member has received a new secret, it is no longer reported, because an operator must have
+ * accepted the guard.
  */
 
 import { declareNote } from '../../src/node/ports/index.ts';
@@ -24,7 +27,10 @@ interface MembersBack {
   readonly fingerprints: readonly string[];
 }
 
-/** The members that were revoked in the former grove, but that this grove listed in its version `seq`. */
+/**
+ * The members that were revoked in the former grove, but are members again in the new grove that was founded
+ * from it. `seq` is the new grove's version that listed them.
+ */
 export const membersBackNote = declareNote<MembersBack | null>('membersBack', null);
 
 // g[impl membership.back-guarded]
@@ -38,9 +44,11 @@ export function revokedListed(membersBack: MembersBack | null, payload: Payload)
 
 // g[impl membership.back-guarded]
 /**
- * Raises the guard `revoked-listed` if this node, or a member's report, knows of a listed member that was
- * revoked in the former grove. A report does not name that member. So the report is ignored once the leader
- * has removed any member or published a new secret since, because either may have settled the matter.
+ * Refuses a new secret with the guard `revoked-listed` if a current member had been revoked in the former
+ * grove. The leader may know this itself, or may learn it from another member's report.
+ *
+ * A report does not say which member was revoked. So a report is ignored if the leader has since removed any
+ * member or published a new secret. Either action may mean that the operator has dealt with the problem.
  */
 export function refuseWhileListed(
   { ports: { store }, reportOf }: Needs<'reportOf', 'store'>,

@@ -60,8 +60,8 @@ export function reopenStoreActor(needs: StoredNeeds) {
 }
 
 /**
- * Leaves out a row of the address book that has only a label. The dial loop does not need a peer that has no
- * address and was never seen.
+ * Converts a stored row of the address book for the dial loop. A peer that has no address and was never seen
+ * is left out, because the dial loop has no use for it.
  */
 function knownRow({ label: _label, ...row }: PeerRow): Omit<PeerRow, 'label'>[] {
   return row.addresses.length > 0 || row.lastSeenAt !== null || row.lastConnectedAt !== null ? [row] : [];

@@ -1,4 +1,7 @@
-/** Hashes a received payload and verifies its signature. The applier's machine decides about the result. */
+/**
+ * Hashes a received payload and verifies its signature. The applier's statechart then decides what to do with
+ * the payload.
+ */
 import type { CandidateVerified, VerifyInput } from '../../machines/applier/applier-actors.ts';
 import type { GroveFloor, GroveStore } from '../../src/node/ports/index.ts';
 import {
@@ -29,8 +32,9 @@ export function verifyCandidate(
     const patch =
       cached === null || previous === null ? null : cache.patch(cached, previous, patches.get(payload));
     // g[impl membership.join-hostile]
-    // Look up the highest version that this node held in the payload's grove (the floor) only if the
-    // signature is valid, because a forged payload could name any grove.
+    // A joining node must not roll back below the highest version that it once held in this grove (the
+    // floor). Look the floor up only if the signature is valid, because a forged payload could name any
+    // grove.
     const floor = previous === null && signatureValid ? floorOf(store, payload) : null;
     return {
       type: 'candidate.verified',
@@ -48,16 +52,16 @@ export function verifyCandidate(
 }
 
 /**
- * The floor of the payload's grove, which is the newest version that this node held before it left. Null if
- * it never held one.
+ * Returns the highest version that this node held in the payload's grove before it left that grove (the
+ * floor). Null if it was never a member.
  */
 export function floorOf(store: GroveStore, payload: VerifyInput['message']['payload']): GroveFloor | null {
   const { grove_id, leader_fp } = payload;
   const succession = readSuccession(payload);
   if (typeof grove_id !== 'string' || !isUuid(grove_id) || typeof leader_fp !== 'string' || !succession.ok)
     return null;
-  // During `join --instead` the old grove is still in the store and has no stored floor yet, so its version
-  // in force counts as a floor too.
+  // The floor is stored only when the node leaves a grove. During `join --instead`, the node has not left its
+  // old grove yet, so the version in force counts as a floor too.
   const current = currentFloor(store);
   const floors = beginnersOf(leader_fp, succession.value).flatMap((beginner) => {
     const isHeld = current?.groveId === grove_id && current.leaderFingerprint === beginner;
@@ -71,8 +75,9 @@ export function floorOf(store: GroveStore, payload: VerifyInput['message']['payl
 
 // g[impl terms.who-may-sign]
 /**
- * Returns a function that verifies the chain of signed grants that gives a payload's leader the right to
- * lead. It remembers the last valid chain, because all payloads of one leader's term carry the same chain.
+ * Returns a function that checks whether a payload's signer has the right to lead, by verifying the chain of
+ * signed grants in the payload. The function remembers the last valid chain, because all payloads of one
+ * leader's term carry the same chain.
  */
 function termsVerifier(verify: Parameters<typeof verifyTerms>[3]) {
   let proven = '';

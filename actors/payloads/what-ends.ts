@@ -1,7 +1,9 @@
 /**
- * Finds what must be remembered when a commit replaces something. A replaced payload may have been lost, and
- * then has to be reported to the leader. Of a replaced grove, the highest version number is kept as rollback
- * protection.
+ * Finds what a node has to remember when it commits a payload:
+ * - If the new payload might not build on the previous one, changes may have been lost. The node remembers
+ *   the previous payload, in order to report it to the leader.
+ * - If the new payload belongs to another grove, the node remembers the old grove's highest version, as
+ *   rollback protection.
  */
 import type { GroveFloor, GroveStore, PayloadCommit } from '../../src/node/ports/index.ts';
 import { beginnersOf, judgeDescent, readSuccession, termChainOf } from '../../src/node/protocol/index.ts';
@@ -10,20 +12,20 @@ import type { CachedPayload } from './payload-cache.ts';
 
 // g[impl undone.noticed]
 /**
- * Returns the version `current` if `next` may not build on it, so that the leader has to be told that its
- * changes may be lost. `how` says whether this node published `next`, received it as a patch of `current`, or
- * received it whole.
+ * Checks whether the changes of `current` may be lost when `next` replaces it. If so, this returns the
+ * version to report to the leader, and otherwise undefined. `how` says whether this node published `next`,
+ * received it as a patch on top of `current`, or received it whole.
  */
 export function replacedBy(
   current: CachedPayload,
   next: Payload,
   how: 'published' | 'patched' | 'whole',
 ): PayloadCommit['replaced'] {
-  // Within one leader's term, only a payload that arrived whole needs this check. The sender of a patch held
-  // `current` too, and tells the leader itself if `current` was lost.
+  // Within one leader's term, check only a payload that arrived whole. If it arrived as a patch, the sender
+  // must have held `current` too, and that sender tells the leader if `current` was lost.
   if (how !== 'whole' && termChainOf(current.payload) === termChainOf(next)) return undefined;
-  // This node has taken over with the recovery key. No lost version needs to be reported, because the
-  // operator chose the version to continue from.
+  // If this node is taking over with the recovery key, there is no lost version to report. The operator has
+  // deliberately chosen the version to continue from.
   if (how === 'published' && next.terms?.[0].grant !== current.payload.terms?.[0].grant) return undefined;
   const state = judgeDescent(current.payload, current.hash, next);
   if (state === 'built-on' || (state === 'doubted' && how !== 'whole')) return undefined;
@@ -31,9 +33,11 @@ export function replacedBy(
 }
 
 /**
- * Whether a payload adds a former member again. A node normally trusts the sender of a patch to tell the
- * leader if the previous payload was lost. But this patch may come from the returning member itself, which
- * would not report the loss of the payload that removed it.
+ * Whether any of the added members had been removed before.
+ *
+ * A node that receives a payload as a patch normally relies on the sender to tell the leader if the previous
+ * payload was lost. It must not rely on that if the patch brings a former member back. The sender may be that
+ * very member, which would not report that its own removal was lost.
  */
 export function listsFormerMember(store: GroveStore, added: readonly Member[]): boolean {
   if (added.length === 0) return false;
@@ -43,8 +47,8 @@ export function listsFormerMember(store: GroveStore, added: readonly Member[]): 
 
 // g[impl membership.floor]
 /**
- * The stored grove's floor: its highest version, kept as rollback protection after the node leaves. Null
- * without a grove.
+ * Returns the record to keep if the node leaves its grove now. This record (the floor) names the highest
+ * version that the node held, as rollback protection. Null outside a grove.
  */
 export function currentFloor(store: GroveStore): GroveFloor | null {
   const membership = store.membership();

@@ -1,17 +1,17 @@
 /**
- * Finds the last payload on which both a replaced payload and the leader's history build, like a merge base
- * in git.
+ * When a payload was replaced, its history and the leader's history are like two branches in git, here called
+ * sides. This file finds their merge base: the last payload that both sides build on.
  *
- * Comparing the two sides shows the lost changes correctly only with exactly that base. With a later base,
- * the changes in force look as if the replaced side had taken them back. With an earlier base, the removal of
- * a member that joined in between is hidden.
+ * The lost changes can be listed correctly only with the exact base. If the chosen base is too late, the
+ * leader's changes look as if the replaced side had undone them. If it is too early, a member may have joined
+ * after the chosen base and been removed on the replaced side, and that removal goes unnoticed.
  *
- * If the sides parted at a change of leader, the new leader's term names the payload that it continued from.
- * If they parted within one term, the leader was restored from a backup, and only the dates show where they
- * parted.
+ * If the sides diverged at a change of leader, the new leader's term names the payload from which it
+ * continued. If they diverged within one term, the leader was restored from a backup, and only the payloads'
+ * dates show where they diverged.
  *
- * What must always hold: a base is called exact only if the history has no gap in which the sides could have
- * parted.
+ * What must always hold: a base is called exact only if the stored history has no gap in which the sides
+ * could have diverged.
  */
 import type { GroveStore } from '../../src/node/ports/index.ts';
 import {
@@ -42,8 +42,8 @@ interface Sides {
    */
   readonly rival: Payload | null;
   /**
-   * Set if this process published the replaced payload itself. It is the number of the first payload in the
-   * unbroken sequence that led to it.
+   * Set if this process published the replaced payload itself. The process may have published several
+   * payloads in a row that ended with the replaced one, and this is the number of the first of them.
    */
   readonly ownFromSeq: number | undefined;
 }
@@ -54,9 +54,9 @@ export function commonBase(store: GroveStore, sides: Sides): CommonBase {
   const later = [turnAfter(store, replaced) ?? current, current].flatMap((payload) =>
     withEarlierTerms(store, replaced, payload),
   );
-  // A former leader that takes the grove back continues from a payload of its successor, and drops the
-  // successor's term from its own `terms`. So only the terms of that earlier payload show what the two sides
-  // share.
+  // Suppose that leader A was succeeded by B, and later took the grove back. A then continued from a payload
+  // of B, but dropped B's term from its own `terms`. So A's payloads do not show what the two histories have
+  // in common. Find the payload from which A continued, and use the terms of that payload instead.
   const [resumed] = later.flatMap((payload) => {
     const named = branchedFrom(replaced, payload);
     const base = named && payloadOf(store, named);
@@ -75,10 +75,12 @@ export function commonBase(store: GroveStore, sides: Sides): CommonBase {
 }
 
 /**
- * Returns `payload` and the earlier payloads at which its branch of the history turned, oldest first, back to
- * the terms of `replaced`. A branch turns at each change of leader, and whenever the leader withdraws a
- * standby's grant, which raises the payload's `issue`. A payload names only the point at which its newest
- * issue began, so the chain has to be followed step by step.
+ * Follows the history of `payload` back through its branch points, until it reaches the term of `replaced`.
+ * Returns the payloads at those points, oldest first, and ends with `payload` itself.
+ *
+ * A branch point is a change of leader, or the withdrawal of a standby's grant, which raises the payload's
+ * `issue`. A payload names only the point at which its latest `issue` began, so the earlier points have to be
+ * found one by one.
  */
 function withEarlierTerms(store: GroveStore, replaced: Payload, payload: Payload): readonly Payload[] {
   const named = branchedFrom(replaced, payload);
@@ -89,8 +91,9 @@ function withEarlierTerms(store: GroveStore, replaced: Payload, payload: Payload
 }
 
 /**
- * Finds the common base, starting from `named`, the version from which a later term says that it continued.
- * `later` has the payloads of the leader's history whose terms were examined to find it.
+ * Finds the common base when the sides diverged at a change of leader. The first candidate is `named`, the
+ * version from which a later term says that it continued. `later` has the payloads of the leader's history
+ * whose terms led to that candidate.
  */
 function baseByTerms(
   store: GroveStore,
@@ -99,17 +102,19 @@ function baseByTerms(
   later: readonly Payload[],
 ): CommonBase {
   const stored = store.payloadAt(named.seq);
-  // If the history has different content under that number, the sides parted even earlier.
+  // If the leader's history has a different payload under the candidate's number, the sides diverged even
+  // earlier.
   if (stored !== null && stored.version.hash !== named.hash) return { isExact: false, payload: null };
   const base = payloadOf(store, named);
   if (base === null) return earlierThan(store, named.seq, replaced);
-  // After a second change of leader, the named payload may already belong to only one of the sides.
+  // If the leader has changed twice, the candidate base may belong to only one of the two histories. In that
+  // case, search further back.
   const before = lastShared(replaced, base);
   if (before !== null && before.seq <= named.seq && before.hash !== named.hash)
     return baseByTerms(store, replaced, before, later);
-  // The base's leader raised its `issue` (the generation of its grants) right after the base, yet the
-  // replaced side has later payloads under the old issue. That leader must have been restored from a backup,
-  // so the common base is unknown.
+  // A leader withdraws its standbys' grants by raising the number `issue`. Here the leader did so right after
+  // the candidate base, and yet the replaced side has later payloads with the old `issue`. That is possible
+  // only if the leader was restored from a backup, so the common base is unknown.
   const endsIssue = later.some(
     ({ after, leader_fp }) => after?.hash === named.hash && leader_fp === base.leader_fp,
   );
@@ -128,22 +133,25 @@ function earlierThan(store: GroveStore, seq: number, replaced: Payload): CommonB
 }
 
 /**
- * Whether `payload` has the same terms as `replaced` but a later date. Their leader was then restored before
- * it published `payload`, or its clock was set back.
+ * Whether `payload` is from the same term as `replaced`, but has a later date. `payload` has the lower
+ * number, so it should be older. A later date means that the leader was restored from a backup before it
+ * published `payload`, or that its clock was set back.
  */
 function isDatedLater(payload: Payload, replaced: Payload): boolean {
   return termChainOf(payload) === termChainOf(replaced) && createdMs(payload) > createdMs(replaced);
 }
 
 /**
- * Finds the common base by the payloads' dates, for sides that parted because the leader was restored from a
- * backup. It assumes that the restored leader published only after the last payload from before the restore.
+ * Finds the common base when the sides diverged because the leader was restored from a backup. It compares
+ * the payloads' dates, and assumes that everything published after the restore is dated later than everything
+ * published before it.
  */
 function baseByDates(store: GroveStore, { replaced, current, rival, ownFromSeq }: Sides): CommonBase {
   const other = rival ?? oldestFrom(store, replaced.seq + 1) ?? current;
   const endedMs = Math.min(createdMs(replaced), createdMs(other));
-  // The history may hold the side from before the restore, while the replaced payload is from after it. No
-  // date in the history then shows which version the backup had, so the base cannot be exact.
+  // Usually the replaced payload is from before the restore. But it may be from after the restore, while the
+  // history holds the payloads from before. The dates in the history then do not show which version the
+  // backup had, so the base cannot be exact.
   let isExact = ownFromSeq !== undefined || rival === null || createdMs(rival) >= createdMs(replaced);
   let aboveSeq = ownFromSeq ?? replaced.seq;
   for (const { signed } of storedVersions(store, aboveSeq)) {
@@ -161,7 +169,7 @@ function payloadOf(store: GroveStore, version: VersionId): Payload | null {
   return stored && payloadView(stored.signed.payload);
 }
 
-/** The stored payload with this number, or else with the next higher one. */
+/** The stored payload with this number. If there is none, the stored payload with the next higher number. */
 export function oldestFrom(store: GroveStore, seq: number): Payload | null {
   let oldest = store.payloadAt(seq);
   for (const stored of oldest === null ? storedVersions(store) : []) {
@@ -171,7 +179,10 @@ export function oldestFrom(store: GroveStore, seq: number): Payload | null {
   return oldest === null ? null : payloadView(oldest.signed.payload);
 }
 
-/** The oldest stored payload that has a higher number than `replaced` and different terms. */
+/**
+ * Finds the first stored payload after `replaced` that belongs to another chain of terms, for example because
+ * the leader has changed.
+ */
 function turnAfter(store: GroveStore, replaced: Payload): Payload | null {
   let turn: Payload | null = null;
   for (const { version, signed } of storedVersions(store)) {

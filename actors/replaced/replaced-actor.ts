@@ -1,10 +1,11 @@
 /**
- * When a member's payload is replaced by one that may not build on it, the member tells the leader in a
- * *claim*, because changes may have been lost. This actor carries such claims to the leader, and the leader's
- * signed verdicts back.
+ * When a member's payload is replaced by a payload that might not build on it, changes may have been lost.
+ * The member then tells the leader, in a message called a *claim*. This actor carries claims to the leader,
+ * and carries the leader's signed verdicts back.
  *
- * A claim is flooded over all links, so that no single member can block it. If the leader asks for the
- * payload, the payload travels along the path on which the claim arrived first.
+ * A node without a link to the leader floods a claim over all its links, so that no single member can block
+ * the claim. If the leader asks for the replaced payload, the payload is sent along the path on which the
+ * claim arrived first.
  */
 
 import type { AnyActorRef } from 'xstate';
@@ -37,13 +38,14 @@ type ReplacedNeeds = Needs<'cache' | 'links' | 'work' | 'log', 'store' | 'clock'
  */
 const firstWaitMs = 2_000;
 /**
- * A node that cannot tell whether its payload was lost first asks the peer that sent the newer one whether it
- * held the replaced payload too. This is the time-out for the answer.
+ * A node cannot always tell whether its replaced payload was lost. Before it tells the leader, it asks the
+ * peer that sent the newer payload whether that peer held the replaced payload too. This is how long it waits
+ * for the answer.
  */
 const askWaitMs = 5_000;
 /**
- * A node forwards the same claim at most once in this time, which is called a round. That makes the flooding
- * come to an end.
+ * A node forwards the same claim at most once in this period, which is called a round. Otherwise a flooded
+ * claim would circulate for ever.
  */
 const roundMs = 10_000;
 /** A node repeats its own claim after a pause that doubles from `retryMsMin` up to `retryMsMax`. */
@@ -56,11 +58,14 @@ const retryMsMax = 10 * 60_000;
 const relayedMs = 15 * 60_000;
 const claimsMax = 256;
 /**
- * The most claims that are kept from one peer. A claim that the leader has settled still counts towards this
- * limit for `roundMs`.
+ * The most claims that this node keeps for any one peer. After the leader has settled a claim, the claim
+ * counts towards this limit for up to `roundMs` more.
  */
 const claimsPerPeerMax = 32;
-/** The most peers that the leader asks for the same replaced payload within `roundMs`. */
+/**
+ * Several peers may send the leader the same claim. Within one round (`roundMs`), the leader asks at most
+ * this many of them for the replaced payload.
+ */
 const wantsPerRoundMax = 3;
 
 /**
@@ -75,7 +80,10 @@ interface Claim extends ReplacedClaim {
   sender: { readonly fingerprint: string; isAsked: boolean } | null;
   /** When the claim's current round began. The claim is forwarded at most once in each round. */
   roundAtMs: number;
-  /** The peers that sent the claim in this round, in order of arrival. They are sent the verdict. */
+  /**
+   * The peers that have sent this claim in the current round, in order of arrival. The leader's verdict is
+   * passed back to them.
+   */
   tellers: string[];
   /** The peers that have asked this node for the replaced payload in this round. */
   wanters: string[];
@@ -156,9 +164,9 @@ class ClaimRelay {
     const { store } = this.#needs.ports;
     const rows = store.replacedPayloads();
     if (membership.role === 'leader') {
-      // The applier may have just stored a payload that replaces the current one, before `membership` shows
-      // it. Wait in that case. The replaced payload would otherwise be compared with itself, seem to have
-      // lost nothing, and be closed.
+      // The applier may have just stored a payload that replaces the current one, while `membership` still
+      // shows the old payload. Wait in that case. Otherwise the replaced payload would be compared with
+      // itself, and its record would be closed because no change seems to be lost.
       if (rows.some((row) => row.hash === membership.version.hash && isToTell(row))) return;
       if (rows.length > 0) reviewRows(this.#needs, this.#payload(membership), this.#published);
       for (const claim of this.#claims.values()) this.#followRow(membership, claim);
@@ -171,8 +179,9 @@ class ClaimRelay {
       const claim = this.#claims.get(key) ?? this.#open(ours);
       if (claim.dueMs !== null) continue;
       claim.dueMs = this.#nowMs + firstWaitMs;
-      // Do not ask the sender of the newer payload if the replaced payload had removed that sender. It could
-      // hide its own removal by answering `held`, which would stop this node from telling the leader.
+      // If it is unclear whether the payload was lost, first ask the peer that sent the newer payload. But do
+      // not ask a peer that the replaced payload had removed. That peer could hide its own removal by
+      // answering `held`, which would stop this node from telling the leader.
       if (!ours.left_out && this.#sender !== null && lists(store, ours, this.#sender))
         claim.sender = { fingerprint: this.#sender, isAsked: false };
       this.#wakeIn(firstWaitMs);
@@ -198,9 +207,9 @@ class ClaimRelay {
   }
 
   /**
-   * Sends the claims that have no verdict yet over a new link, because that link may lead to the leader. If
-   * the new peer is the leader itself, it also gets the claims that have a verdict but are not settled,
-   * because a restored leader has forgotten its verdicts.
+   * Called when a peer connects. It sends the peer all claims that have no verdict yet, because the new link
+   * may lead to the leader. If the peer is the leader itself, it also gets the claims whose verdict is not
+   * `settled` yet. A leader that was restored from a backup has forgotten those verdicts.
    */
   #welcome(membership: Membership, fingerprint: string): void {
     if (membership.role === 'leader') return;
@@ -221,16 +230,17 @@ class ClaimRelay {
     }
     const claim = this.#claims.get(keyOf(message));
     if (message.step === 'asked') {
-      // The answer `held` tells the peer that it need not report the replaced payload. This node takes on
-      // that duty, because it held the same payload, and has replaced it too or soon will.
+      // The peer asks whether this node held the replaced payload too. The answer `held` tells the peer that
+      // it need not report the payload to the leader. This node becomes responsible for that, because it has
+      // replaced the same payload or soon will.
       const hasHeld = this.#needs.ports.store.payloadAt(message.seq)?.version.hash === message.hash;
       const isLeftOut = this.#claims.has(keyOf({ ...message, left_out: true }));
       if (hasHeld && !isLeftOut) this.#send(membership, [peer], wordOf(message, 'held'));
     } else if (message.step === 'held') {
       if (claim?.sender?.fingerprint !== peer || claim.verdict !== null) return;
       this.#noteRow(claim, 'closed');
-      // This node no longer makes the claim itself. Keep the entry if peers have sent the same claim, because
-      // this node still relays it for them.
+      // The peer has taken over the reporting, so this node stops sending the claim as its own. If other
+      // peers have sent the same claim, keep the entry, because this node still relays the claim for them.
       Object.assign(claim, { dueMs: null, sender: null });
       if (claim.tellers.length === 0) this.#claims.delete(keyOf(claim));
     } else if ('signature' in message) {
@@ -272,8 +282,8 @@ class ClaimRelay {
       else if (claim.wanters.length === 1) this.#send(membership, claim.tellers.slice(0, 1), verdict);
       return;
     }
-    // Keep the stored record of the replaced payload open until the verdict is `settled`, so that the claim
-    // is also sent to a later leader.
+    // Close the stored record of the replaced payload only if the verdict is `settled`. While the record
+    // stays open, this node also sends the claim to any later leader.
     if (claim.dueMs !== null) this.#noteRow(claim, verdict.step === 'settled' ? 'closed' : 'left-out');
     claim.verdict = verdict;
     this.#send(membership, claim.tellers, verdict);
@@ -327,8 +337,8 @@ class ClaimRelay {
 
   #beginRound(claim: Claim): void {
     Object.assign(claim, { roundAtMs: this.#nowMs, tellers: [], wanters: [] });
-    // Postpone the next repeat of this node's own claim. Another member that held the payload may have just
-    // sent the same claim, which serves the same purpose.
+    // If this node makes the claim itself, postpone its next repeat. The claim is being sent in this round
+    // anyway, either by this node or by another member that held the same payload.
     if (claim.dueMs !== null) claim.dueMs = this.#nowMs + claim.retryMs;
   }
 
@@ -360,8 +370,8 @@ class ClaimRelay {
     for (const fingerprint of new Set(fingerprints)) {
       const link = this.#peers(membership).find((peer) => peer.fingerprint === fingerprint);
       if (link === undefined) continue;
-      // Do not send a whole payload over a link that has unsent bytes, because its buffer could overflow. The
-      // leader asks for the payload again when the claim is repeated.
+      // Do not add a whole payload to a link that still has unsent bytes, because the link's buffer could
+      // overflow. Skipping it is safe: the leader asks for the payload again when the claim is repeated.
       if (message.type === 'set-aside' && this.#needs.links.get(link.linkId)?.waitingBytes !== 0) continue;
       sendFrom(this.#self, wireOfLink(this.#self.system, link.linkId), message);
     }
@@ -393,9 +403,9 @@ class ClaimRelay {
 }
 
 /**
- * Whether this node has to report this replaced payload to the leader. The state `claimed` is left from a
- * time when this node led: a member had named the payload, but never sent it, so this node has nothing to
- * report.
+ * Whether this node has to report this replaced payload to the leader. The only exception is a record in the
+ * state `claimed`, which is left from a time when this node was the leader. A member had claimed the payload
+ * but never sent it, so this node has nothing to report.
  */
 function isToTell({ state }: ReplacedRow): boolean {
   return state !== 'claimed';
@@ -411,8 +421,9 @@ function claimOf({ seq, hash, state }: ReplacedRow): ReplacedClaim {
 }
 
 /**
- * Identifies a claim by its `seq`, `hash` and `left_out` together. The leader's verdict applies to exactly
- * those values, so its verdict on a false claim cannot settle a true claim about the same payload.
+ * Identifies a claim by `seq`, `hash` and `left_out` together, and a verdict applies only to a claim with
+ * exactly those values. If the hash alone were the key, a member could send a false claim, and the verdict on
+ * it would also settle a true claim about the same payload.
  */
 function keyOf({ seq, hash, left_out }: ReplacedClaim): string {
   return `${seq} ${hash} ${left_out}`;

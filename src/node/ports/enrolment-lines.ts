@@ -4,7 +4,7 @@
  */
 import type { EnrolmentMessage } from '../protocol/joining/passed-enrolment.ts';
 
-/** The peer of one link. Each link has its own object. */
+/** The peer at the other end of one link. A peer with two links is represented by two objects. */
 export interface EnrolmentPeer {
   readonly fingerprint: string;
   /** Sends a message to the peer. The message is lost if the link ends. */
@@ -12,8 +12,8 @@ export interface EnrolmentPeer {
 }
 
 /**
- * Is notified when a peer greets, sends an `enrolment` message, or disconnects. Its methods are called
- * synchronously, in the middle of an actor's step. `gone` is the last call for each peer.
+ * A listener is notified when a peer sends its hello, sends an `enrolment` message, or disconnects. Its
+ * methods are called synchronously, in the middle of an actor's step. `gone` is the last call for each peer.
  */
 export interface EnrolmentListener {
   greeted(peer: EnrolmentPeer): void;

@@ -3,8 +3,8 @@ import type { MachineFacts } from '../protocol/reports/report-site.ts';
 import type { Result } from '../protocol/types.ts';
 
 /**
- * One exchange (turn) of the command `run`, which the node passes on to the root helper. `member` is this
- * node's fingerprint.
+ * One request of the command `run`, which the node passes on to the helper program that runs as root. A run
+ * consists of several such requests, called turns. `member` is this node's fingerprint.
  */
 export type HelperTurn = {
   readonly id: string;
@@ -23,8 +23,8 @@ export interface Host {
   /** The addresses on which the node listens, which it includes in its reports. */
   addresses(): readonly string[];
   /**
-   * Returns the machine's current time zone, as a function from a moment to the milliseconds by which local
-   * time is ahead of UTC. Defaults to UTC.
+   * Returns the machine's current time zone as a function. For any moment, the function gives the
+   * milliseconds by which local time is ahead of UTC. The default zone is UTC.
    */
   timeZone(): (atMs: number) => number;
   /**
@@ -35,19 +35,19 @@ export interface Host {
   /** Debian's name for the processor's architecture. Default: that of this process. */
   architecture(): string;
   /**
-   * Whether the root helper answers. The default is `answering`, and a machine without a helper returns that
-   * too.
+   * Whether the helper program that runs as root is answering. A machine without a helper returns
+   * `answering`, which is also the default.
    */
   helperState(): HelperState;
   /**
-   * The node's diagnosis of itself, for `diagnose` without an app. Defaults to null, which makes the node
-   * refuse that request.
+   * The node's diagnosis of itself, which the command `diagnose` shows when no app is named. The default is
+   * null, which makes the node refuse that request.
    */
   diagnoseSelf(): SelfDiagnosis | null;
   /**
-   * Passes one exchange of the command `run` to the root helper, and calls `done` with the answer. After a
-   * temporary failure, which sending the turn again may fix, `done` is not called. By default, every turn is
-   * refused.
+   * Passes one request of the command `run` to the helper program that runs as root, and calls `done` with
+   * the answer. If the failure is temporary, so that sending the request again may work, `done` is not called
+   * at all. By default, every request is refused.
    */
   passRun(turn: HelperTurn, done: (answer: Result<string, string>) => void): void;
   /**
@@ -58,8 +58,8 @@ export interface Host {
 }
 
 /**
- * Whether the root helper answers. `awaited` means that an answer is pending, and the helper may still be
- * starting.
+ * Whether the helper program that runs as root is answering. `awaited` means that the node is still waiting
+ * for an answer, for example because the helper is starting.
  */
 export type HelperState = 'answering' | 'awaited' | 'silent';
 

@@ -1,13 +1,14 @@
 /**
- * Records which operator's key created each token, and which operator's key authorised another operator's
- * key.
+ * Operators can create tokens and authorise the keys of other operators. These records say which operator did
+ * so.
  */
 
 /**
- * Records that the operator's key with this fingerprint and label created a token, or authorised another key.
+ * Records who created a token or authorised a key. `fingerprint` and `label` identify that operator's own
+ * key.
  */
 export interface Making {
-  /** The id of the token, or the fingerprint of the other key. */
+  /** The id of the token that was created, or the fingerprint of the key that was authorised. */
   readonly made: string;
   readonly fingerprint: string;
   readonly label: string;

@@ -6,11 +6,14 @@
 import type { UndoneChanges } from '../protocol/leaders/undone.ts';
 
 /**
- * How far a replaced payload has been dealt with:
- * - `doubted`, `left-out`: the payload was replaced on this node, and the leader has not given its verdict
- *   yet.
- * - `claimed`: this node leads, and a member has reported that the payload was replaced.
- * - `undone`: this node, as the leader, found that some of the payload's changes are no longer in force.
+ * How far the handling of a replaced payload has got:
+ * - `doubted`: the payload was replaced on this node, which cannot tell whether its changes are lost. The
+ *   leader has not given its verdict yet.
+ * - `left-out`: the payload was replaced on this node, and the grove went on without it. The leader has not
+ *   settled the matter yet.
+ * - `claimed`: this node leads, a member has reported the payload as replaced, and the leader is waiting to
+ *   receive it.
+ * - `undone`: this node leads, and has found that some of the payload's changes are no longer in force.
  * - `closed`: nothing is left to do, or the operator has dismissed the problem.
  */
 export type ReplacedState = 'doubted' | 'left-out' | 'claimed' | 'undone' | 'closed';
@@ -19,7 +22,7 @@ export interface ReplacedRow {
   readonly seq: number;
   readonly hash: string;
   readonly state: ReplacedState;
-  /** RFC 3339 UTC. */
+  /** When this node learned that the payload was replaced, in RFC 3339 UTC. */
   readonly noticedAt: string;
   /**
    * The fingerprint of the peer that reported the replaced version, or null if this node held that version

@@ -19,7 +19,7 @@ export interface SecretFailure {
   /** Only `open` fails with `key_missing`, because `seal` makes a key when there is none. */
   readonly kind: /** Values were sealed, and the key file is gone. */
     | 'key_missing'
-    /** Group or others may read the key file. */
+    /** The key file's permissions allow its group or other users to read it. */
     | 'key_exposed'
     /** The key file cannot be read or created, or does not contain a key. */
     | 'key_unusable'

@@ -15,7 +15,10 @@ export interface Signer {
    * unusable.
    */
   sign(message: Uint8Array): string;
-  /** True when `signature` (128 hex) by `publicKey` (64 hex) over `message` is valid. Never throws. */
+  /**
+   * Whether `signature` (128 hex digits) is a valid signature of `message` by `publicKey` (64 hex digits).
+   * Never throws.
+   */
   verify(signature: string, message: Uint8Array, publicKey: string): boolean;
   /**
    * Computes the X25519 shared secret with a public key, using the Montgomery form of the node's own key.

@@ -1,6 +1,6 @@
 /**
- * The part of the store that looks after the database's files, and the notes that a member keeps after it has
- * rebuilt (healed) a damaged database.
+ * The part of the store that maintains the database's files. This file also declares the facts that a member
+ * records after it has rebuilt (healed) a damaged database.
  */
 import type { RejoinRoute } from '../protocol/joining/rejoin-route.ts';
 import type { Healing } from '../protocol/reports/report-healing.ts';
@@ -11,14 +11,14 @@ export type { Healing, RejoinRoute };
 /** The number of the newest recovery file that was made from this database. */
 export const recordSerialNote = declareNote<number | undefined>('recordSerial', undefined);
 /**
- * What a member needs to find its grove again after it has rebuilt its database. The note stays set until the
- * member has got back the last version that it had confirmed.
+ * What a member needs in order to find its grove again after it has rebuilt its database. It stays stored
+ * until peers have sent the member the last version that it had confirmed before the damage.
  */
 export const rejoinRouteNote = declareNote<RejoinRoute | null>('wayBack', null);
 export const healingNote = declareNote<Healing | null>('healing', null);
 /**
- * On the leader: when it found that its database had lost writes, and the id with which an operator can
- * `dismiss` that problem.
+ * Set on a leader that has found that its database lost writes. `at` is the time of that discovery, and an
+ * operator can pass `id` to `dismiss` to clear the problem.
  */
 export const lostWritesNote = declareNote<Pick<Healing, 'at' | 'id'> | null>('lostWrites', null);
 
@@ -34,7 +34,7 @@ export interface StoreCondition {
    * was denied or reading failed.
    */
   readonly access?: 'denied' | 'unreadable';
-  /** The error of the last write of the recovery file; absent after a successful write. */
+  /** The error message if the last write of the recovery file has failed. Absent after a successful write. */
   readonly unrecorded?: string;
   /**
    * Describes damage to the database that was found but not repaired, as happens on a leader. Null if there
@@ -42,8 +42,8 @@ export interface StoreCondition {
    */
   readonly damage: string | null;
   /**
-   * Set if `damage` is known only from one failed call, which a temporary read error could also cause. The
-   * check of every database page is still to come.
+   * Set if only a single failed call points to `damage`, so the cause may be just a temporary read error. The
+   * store has not checked all pages of the database yet.
    */
   readonly isUnchecked?: true;
   /** Describes the damage that was repaired when the store was last opened. Null if there was none. */
@@ -54,8 +54,8 @@ export type StoreNews =
   /** The result of `condition()` has changed. */
   | 'changed'
   /**
-   * The periodic check has found every database page intact. The listener should now run those checks of the
-   * stored data that the store cannot do itself.
+   * The store's periodic check has found every database page intact. The listener should now run its own
+   * checks of the stored data, which the store cannot do itself.
    */
   | 'checked'
   /**

@@ -1,6 +1,7 @@
 /**
- * The port for persistent storage. Every method is one synchronous step: its effects are stored when it
- * returns, and a call that throws a `StoreError` changed nothing. Results are copies that the caller owns.
+ * The port for persistent storage. Every method is synchronous and atomic: its effects are stored when it
+ * returns, and a call that throws a `StoreError` has changed nothing. Unless a method says otherwise, its
+ * result is a copy that belongs to the caller.
  */
 
 import type { SavedRow } from '../protocol/dialling/book.ts';
@@ -28,12 +29,15 @@ export type StoreErrorCode = 'disk_full' | 'busy' | 'corrupt' | 'newer_schema' |
  */
 export interface GroveFloor {
   readonly groveId: string;
-  /** The fingerprint of the key that began the grove: the founder's, or the recovery key after a recovery. */
+  /**
+   * The fingerprint of the grove's founder. After a takeover with the recovery key, it is the fingerprint of
+   * the recovery key instead.
+   */
   readonly leaderFingerprint: string;
   readonly seqMax: number;
   /**
-   * The chain of terms that `seqMax` belongs to. The field is called `line` because the database and the
-   * recovery file use that name.
+   * The term chain of the version `seqMax`, which is the sequence of leaders' terms that led to it. The field
+   * is called `line` because the database and the recovery file use that name.
    */
   readonly line?: string;
 }
@@ -50,8 +54,8 @@ export interface StoredMembership {
   readonly role: Role;
   readonly leaderFingerprint: string;
   /**
-   * The leader's raw public key as 64 hex digits, stored when it is first seen. Null in an old database, as
-   * in `KeptPayload`.
+   * The leader's raw public key as 64 hex digits, stored when it is first seen. Null in a database from an
+   * older release, which did not store this key.
    */
   readonly leaderKey: string | null;
   readonly current: VersionId;
@@ -67,8 +71,8 @@ export interface StoredMembership {
 /** The param values that apply to this node, in the form in which the store keeps them. */
 export interface FollowedRows {
   /**
-   * The value that each param has for this node, after values for its groups and for itself have overridden
-   * those of the grove.
+   * The value that each param has for this node. A value that is set on the node or on one of its groups
+   * overrides the grove's value.
    */
   readonly params: readonly Param[];
   /** The node's label in the form of a param. If this is absent, the stored label stays unchanged. */
@@ -121,10 +125,11 @@ export interface PayloadCommit extends FollowedRows {
   readonly formerLabels?: readonly string[];
   /** The notes that change with this payload. */
   readonly notes?: NoteChanges;
-  /** RFC 3339 UTC. */
+  /** When this node stored the payload, in RFC 3339 UTC. */
   readonly receivedAt: string;
   /**
-   * True when the payload removes this node: it is stored and the membership is marked revoked at its seq.
+   * True if the payload removes this node. The payload is still stored, and the membership is marked as
+   * revoked at the payload's `seq`.
    */
   readonly revokesUs: boolean;
   /**
@@ -133,18 +138,19 @@ export interface PayloadCommit extends FollowedRows {
    */
   readonly replacesSameSeq: boolean;
   /**
-   * Set after a change of leader: the number of the newest stored payload that the new history builds on.
-   * Later stored payloads are set aside.
+   * After a change of leader, the new payload may continue from an older version. This is then the number of
+   * the newest stored payload that it builds on. All later stored payloads are set aside.
    */
   readonly sharedUpTo?: number;
   /**
-   * Set if this commit discards a payload whose changes may be lost, so that the leader has to be told of
-   * that payload.
+   * Set if the new payload replaces a payload whose changes may now be lost. The store records that payload,
+   * so that the node can report it to the leader.
    */
   readonly replaced?: { readonly seq: number; readonly hash: string; readonly state: 'doubted' | 'left-out' };
   /**
-   * Set if the node is changing groves, and this is the first payload of the new grove. The same commit then
-   * leaves the old grove, and keeps this record of its highest version as rollback protection.
+   * Set if the node is moving to another grove, and this is the new grove's first payload. The same
+   * transaction then leaves the old grove. The value names the old grove's highest version, which is kept as
+   * rollback protection.
    */
   readonly leaves?: GroveFloor;
   /** On the leader: the operator's request, which is written to the audit log in the same transaction. */
@@ -206,15 +212,15 @@ export interface ReportRow {
   readonly report: Report;
   /** When the report arrived, by this node's clock, in RFC 3339 UTC. */
   readonly heardAt: string;
-  /** The time since which the member's reports have shown the same version, apps and problems. */
+  /** Since when the member's reports have shown the same version, apps and problems. */
   readonly since: string;
   /** On the leader: the version in the first report that the leader received from this member. */
   readonly firstSeq?: number | undefined;
 }
 
 /**
- * A payload that is kept for later, because it is dated in the future, or because its number jumps too far
- * ahead to accept without the operator.
+ * A payload that is not applied but kept for later. Either it is dated in the future, or its number is so far
+ * ahead that an operator has to approve it.
  */
 export interface ParkedPayload extends VersionId {
   readonly signed: SignedPayload;
@@ -260,7 +266,7 @@ export type EventDelivery =
    */
   | { readonly kind: 'caught-up' };
 
-/** Unreadable rows of one table that were found since the start. */
+/** How many unreadable rows have been found in one table since the node started. */
 export interface DamagedRows {
   readonly table: string;
   readonly rows: number;
@@ -269,11 +275,11 @@ export interface DamagedRows {
 /** Describes the damage that was found in the stored grove, and repaired, when the database was opened. */
 export interface GroveRepair {
   readonly parts: readonly ('payload' | 'history' | 'params')[];
-  /** The payload in force after the repair. */
+  /** The number of the payload that is in force after the repair. */
   readonly seq: number;
   /**
-   * The number of the payload in force before the damage, if no intact copy was left on this disk; null
-   * otherwise.
+   * If the payload in force was damaged and the disk had no intact copy, this is the number of that lost
+   * payload. Otherwise null.
    */
   readonly lostSeq: number | null;
 }
@@ -283,8 +289,9 @@ export interface LeadingKeyRow {
   readonly fingerprint: string;
   readonly label: string | null;
   /**
-   * The highest-ranking chain of terms that this key could start by taking over with one of its grants. Null
-   * if the key has no grant.
+   * A former standby may still hold a grant, and could use it to take over. This is the term chain that its
+   * payloads would then have, which decides whether they outrank the current leader's. With several grants,
+   * it is the highest such chain. Null if the key has no grant.
    */
   readonly termChain: string | null;
   /** The operator said that the machine with this key is destroyed. */
@@ -298,8 +305,8 @@ export interface GroveStore extends ReplacedStore, NotesStore {
   /** Stores a payload, and waits until it is on the disk (fsync). */
   commitPayload(commit: PayloadCommit): void;
   /**
-   * Like `commitPayload`, but does not wait for the disk. The payload survives a killed process at once, and
-   * a power failure after about a second.
+   * Like `commitPayload`, but does not wait for the disk. As soon as this returns, the payload is safe if the
+   * process is killed. About a second later, it is also safe from a power failure.
    */
   commitPayloadUnflushed(commit: PayloadCommit): void;
   /**
@@ -312,13 +319,16 @@ export interface GroveStore extends ReplacedStore, NotesStore {
   params(): readonly ParamRow[];
   /** Replaces the stored param values of this node without storing a new payload. */
   projectParams(rows: FollowedRows, seq: number): void;
-  /** The message of the version with this hash; null unless this node published it with one. */
+  /**
+   * The message that the operator gave when publishing the version with this hash. Null if there was none, or
+   * if another node published the version.
+   */
   messageOf(hash: string): string | null;
   /** Fingerprints of removed members of this grove, with the number of the payload that removed each. */
   formerMembers(): readonly { readonly fingerprint: string; readonly removedAtSeq: number }[];
   /**
-   * The secrets that members could read before they were removed, left a group or lost a role. A removal
-   * appears here only if the commit that removed the member listed those secrets.
+   * The secrets that members could read before they were removed, left a group or lost a role. For a removed
+   * member, the store knows only the secrets that were passed to it in `PayloadCommit.exposures`.
    */
   exposures(): readonly Exposure[];
   /** The stored versions below `beforeSeq`, newest first. */
@@ -341,14 +351,11 @@ export interface GroveStore extends ReplacedStore, NotesStore {
    */
   setAsideAt(name: number | string): SetAsideVersion | null;
 
-  /**
-   * The keys of the leaders and standbys of past terms. Only terms whose end this node has witnessed are
-   * included.
-   */
+  /** The keys of former leaders and standbys. A term is included only if this node saw it end. */
   leadingKeys(): readonly LeadingKeyRow[];
   /**
-   * Records that the machine with this key is destroyed. The mark lasts until a payload removes the key
-   * again.
+   * Records that the machine with this key was destroyed. If a later payload removes the same key again, the
+   * key was evidently still in use, so the record is cleared.
    */
   markDestroyed(fingerprint: string): void;
 
@@ -359,13 +366,16 @@ export interface GroveStore extends ReplacedStore, NotesStore {
   /** The stored reports of the members that the payload in force lists, in ascending order of fingerprint. */
   reports(): readonly ReportRow[];
   /**
-   * Stores a batch of reports and skips those older than the stored ones. Not flushed, because later reports
-   * replace a lost batch.
+   * Stores a batch of reports, skipping any that is older than the member's stored report. The batch is not
+   * flushed to the disk, because members send new reports anyway.
    */
   keepReports(rows: readonly ReportRow[]): void;
 
   parked(): readonly ParkedPayload[];
-  /** Stores a parked payload. Above `parkedPayloadsMax`, the oldest one is deleted. */
+  /**
+   * Stores a payload that is kept for later because its number or date is too far ahead. If there are more
+   * than `parkedPayloadsMax`, the oldest is deleted.
+   */
   park(parked: ParkedPayload): void;
   forkEvidence(): readonly ForkEvidence[];
   /**

@@ -8,10 +8,7 @@
  */
 import type { PeerTarget } from '../protocol/dialling/plan-round.ts';
 
-/**
- * Why a link ended. The code is one of the protocol's close codes, unless the transport below the protocol
- * ended the link.
- */
+/** Why a link ended. */
 export interface LinkClosed {
   /**
    * Who ended it: this side, the peer's application, or the network underneath (time-out, reset, TLS alert).
@@ -27,16 +24,16 @@ export interface LinkClosed {
 }
 
 export interface LinkHandler {
-  /** One line without its newline. The bytes belong to the receiver. */
+  /** Called with each received line, without its newline. The receiver may keep the bytes. */
   line(bytes: Uint8Array): void;
   /**
-   * The peer broke the framing: too long a line, a second stream, bytes after the end. The link is already
-   * being closed with `protocol_error`.
+   * The peer has violated the framing, for example with a line that is too long, a second stream, or bytes
+   * after the end of the stream. The transport is already closing the link with `protocol_error`.
    */
   malformed(detail: string): void;
   /**
-   * Returns the grove's size limit for payloads, from which the longest line that the peer may send is
-   * derived. If the method is absent or returns undefined, the default limit applies.
+   * Returns the grove's size limit for payloads. The transport uses it to limit the length of the peer's
+   * lines. If the method is absent or returns undefined, the default limit applies.
    */
   capacity?(): number | undefined;
   /** The peer has read all waiting bytes. Called only after `send` had to queue some. */
@@ -49,7 +46,7 @@ export interface LinkHandler {
  * link's lines do not block each other.
  */
 export interface FileChannel {
-  /** Queues one frame. A peer that leaves more than 1 MiB unread loses the link. */
+  /** Queues one frame. If the peer leaves more than 1 MiB unread, the link is closed. */
   send(frame: Uint8Array): void;
   /** The number of queued bytes that cannot be sent until the peer has read earlier ones. */
   readonly waitingBytes: number;
@@ -84,24 +81,25 @@ export interface Link {
   /** The number of queued bytes that cannot be sent until the peer has read earlier ones. */
   readonly waitingBytes: number;
   /**
-   * The number of bytes received so far of an incomplete line. Absent if the transport delivers lines in one
-   * piece.
+   * How many bytes of the current, incomplete line have arrived so far. Absent if the transport delivers
+   * lines in one piece.
    */
   readonly arrivingBytes?: number;
   /**
-   * The most bytes that the line which is now arriving may have. It is above the default if the grove has
-   * raised its size limit for payloads.
+   * The size limit for the line that is arriving now. It is above the default if the grove has raised its
+   * size limit for payloads.
    */
   readonly arrivingBytesMax?: number;
   /**
-   * A counter that grows while a payload arrives, and that small messages do not affect once they are
-   * complete. It is the sum of `arrivingBytes` and the sizes of all complete lines of 1 KiB or more.
+   * A counter for measuring the progress of a payload's transfer. It is the total size of all complete lines
+   * of 1 KiB or more, plus `arrivingBytes`. Shorter lines are not counted once they are complete, so that
+   * small messages do not look like progress.
    */
   readonly receivedBytes?: number;
   /**
-   * Queues one line, and adds its newline. The caller must not change the line afterwards. If too many queued
-   * bytes are still unread by the peer, the link is closed as `busy` and the call returns false. The limit is
-   * what `bufferedBytesMaxFor` returns for the longest waiting line.
+   * Queues one line, and adds its newline. The caller must not change the line afterwards. If the peer has
+   * left too many queued bytes unread, the link is closed as `busy` and the call returns false.
+   * `bufferedBytesMaxFor` computes that limit from the length of the longest queued line.
    */
   send(line: Uint8Array): boolean;
   /**
@@ -135,12 +133,12 @@ export interface DialFailure {
     /** The host name could not be resolved. */
     | 'unknown_name'
     | 'shutting_down';
-  /** The application close code the peer gave, when it gave one. */
+  /** The close code that the peer's application sent, or null if it sent none. */
   readonly code: number | null;
   readonly detail: string;
   /** Present when a peer ended the handshake because it does not offer the protocol that was asked for. */
   readonly isNotOffered?: true;
-  /** Present with `wrong_fingerprint` when the dialling node itself answered. */
+  /** Set together with `wrong_fingerprint` if the node has dialled its own address. */
   readonly isOwnAddress?: true;
 }
 
@@ -151,14 +149,13 @@ export interface DialHandler {
 }
 
 /**
- * The trust gate's verdict on a peer that has completed a handshake: null admits it, and otherwise the link
+ * Whether a peer that has completed a handshake may keep its link. Null admits the peer. Otherwise the link
  * is closed with this code and reason.
  */
 export type TrustVerdict = null | { readonly code: number; readonly reason: string };
 
 /**
- * The result of asking a node for an introduction, in which it sends its current payload without opening a
- * link.
+ * The result of `askIntroduction`, which asks an unknown node for its current payload without opening a link.
  */
 export interface Introduction {
   /** The fingerprint of the node that answered, proved by the handshake. Null if no node answered. */
@@ -176,8 +173,8 @@ export interface LinkTransport {
    */
   addresses(): readonly string[];
   /**
-   * Calls `accept` for each inbound link whose fingerprint has passed the trust gate. Returns a function that
-   * stops listening.
+   * Calls `accept` for each inbound link that the function given to `setTrust` has admitted. Returns a
+   * function that stops listening.
    */
   listen(accept: (link: Link) => void): () => void;
   /**
@@ -193,10 +190,12 @@ export interface LinkTransport {
    */
   probe(target: PeerTarget, done: (isReached: boolean) => void): void;
   /**
-   * Asks for an introduction: connects to whichever node answers at this address, sends nothing, and reads
-   * one line with that node's current payload. The connection is not a link. `done` is called once, unless
-   * the returned function cancels the request first. If a `roster` line comes first, it is passed to
-   * `provenCapacity`, whose result limits the size of the line that follows.
+   * Asks an unknown node for its current payload (an introduction). This connects to whichever node answers
+   * at the address, sends nothing, and reads one line. The connection is not a link. `done` is called once,
+   * unless the returned function cancels the request first.
+   *
+   * A payload above the default size limit is preceded by a `roster` line, which proves the grove's raised
+   * limit. That line is passed to `provenCapacity`, which returns the size limit to apply to the payload.
    */
   askIntroduction(
     address: string,
@@ -204,17 +203,20 @@ export interface LinkTransport {
     provenCapacity?: (fingerprint: string, roster: Uint8Array) => number | undefined,
   ): () => void;
   /**
-   * Starts answering requests for an introduction. Each asking node that passes the trust gate is sent the
-   * line from `roster`, if that returns one, and then the line from `lineFor`. If `lineFor` returns null, the
-   * node is refused. Only one offer can be active at a time. Returns a function that ends the offer.
+   * Starts answering other nodes' calls of `askIntroduction`, and returns a function that stops that. Only
+   * one such offer can be active at a time.
+   *
+   * The asking node must be admitted by the function given to `setTrust`. It is sent the line from `roster`,
+   * if there is one, and then the line from `lineFor`. If `lineFor` returns null, the node is refused.
    */
   offerIntroductions(
     lineFor: (fingerprint: string) => Uint8Array | null,
     roster?: () => Uint8Array | null,
   ): () => void;
   /**
-   * Replaces the trust gate of the gossip protocol. Open links that the new gate refuses are closed with its
-   * code and reason. `judge` gets an `address` only for a new inbound connection.
+   * Sets the function that decides which keys may have a gossip link (the trust gate). It is also applied to
+   * the links that are already open, and those that it refuses are closed with its code and reason. `judge`
+   * gets an `address` only for a new inbound connection.
    */
   setTrust(judge: (fingerprint: string, address?: string) => TrustVerdict): void;
 }
