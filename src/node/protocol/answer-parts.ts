@@ -1,10 +1,10 @@
 /**
- * Types for the parts of operator responses that the actors build. They are defined here because actors must
- * not import the operator interface. The actors and that interface then share one type, so renaming a field
- * causes a compile error on both sides.
+ * Actors build some parts of the responses to operators, and this file has the types of those parts. They are
+ * defined here because actors must not import the operator interface. Both sides use these same types, so
+ * renaming a field causes a compile error on both.
  */
 
-/** A member or a removed key. The label is null when no stored version lists the key. */
+/** A current or former member. The label is null if no stored version lists the fingerprint. */
 export type KnownKey = {
   readonly fingerprint: string;
   readonly label: string | null;
@@ -14,26 +14,29 @@ export type MembershipSummary = {
   readonly grove_id: string;
   readonly seq: number;
   readonly leader_fp: string;
-  /** The node was in this grove before, and has learned where its members are now. */
+  /**
+   * True if the node was already a member of this grove, so that the command only gave it new addresses of
+   * other members.
+   */
   readonly already_member?: boolean;
 };
 
 export type MemberCount = { readonly members_count: number };
 
-/** The version from which a recovered or newly founded grove goes on. */
+/** The version from which a recovered or refounded grove continues. */
 export type StartingPoint = {
   readonly from_seq: number | null;
-  /** The members of the starting version that a later version had removed. */
+  /** Members that a later version had removed, and that are now back. */
   readonly members_back: readonly KnownKey[];
-  /** Parts of the payload that this program does not know. */
+  /** Parts of the payload that were dropped as unknown to this release. */
   readonly dropped_parts: readonly string[];
 };
 
-/** What a newly founded grove could not take from the old one. */
+/** What could not be copied from the old grove to the new one. */
 export type LeftBehind = {
-  /** Former leaders that are no members of the new grove. */
+  /** The former leaders that are not members of the new grove. */
   readonly left_out: readonly KnownKey[];
-  /** The params of a running trial, which the new grove lacks. */
+  /** The params that were on trial. The trial is not copied. */
   readonly dropped_trial: readonly string[];
   readonly secrets_to_set: readonly MissingSecret[];
 };

@@ -1,8 +1,8 @@
 /** The exponential back-off that all retries use. */
 
 /**
- * Caps the exponent of the back-off. 30 doublings exceed every maximum delay in use, and still give an exact
- * number.
+ * Caps the exponent of the back-off. After 30 doublings, every delay in use has reached its maximum, and the
+ * number is still small enough to be exact.
  */
 const doublingsMax = 30;
 

@@ -1,13 +1,14 @@
 /**
- * Caches a function of an object that never changes, for as long as that object lives. Successive payloads
- * share their unchanged parts.
+ * Caches the results of a function whose argument is an immutable object. A result is kept for as long as its
+ * argument lives. This works well for payloads, because successive payloads share the objects of their
+ * unchanged parts.
  */
 export function memoized<Key extends object, Result>(compute: (key: Key) => Result): (key: Key) => Result {
   const results = new WeakMap<Key, Result>();
   return (key) => getOrInsert(results, key, compute);
 }
 
-/** The value at `key`, which is computed and stored if the map has none. */
+/** Returns the map's value for `key`. If there is none, it is computed and stored first. */
 export function getOrInsert<Key, Value>(
   map: Pick<Map<Key, Value>, 'get' | 'has'> & { set(key: Key, value: Value): unknown },
   key: Key,

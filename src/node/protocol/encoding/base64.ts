@@ -1,6 +1,6 @@
 /**
- * Base64 with padding, and base64url without it (RFC 4648, sections 4 and 5). A decoder returns null for a
- * text that its encoder would not write.
+ * Encodes and decodes base64 with padding, and base64url without padding (RFC 4648, sections 4 and 5). The
+ * decoders are strict: they return null for any text that the matching encoder would not produce.
  */
 import { base64, base64urlnopad } from '@scure/base';
 

@@ -1,4 +1,4 @@
-/** Arrays of bytes, and text as UTF-8. */
+/** Helpers for byte arrays, and for encoding text as UTF-8. */
 
 const encoder = new TextEncoder();
 
@@ -28,8 +28,8 @@ export function utf8Length(text: string): number {
 }
 
 /**
- * Whether the text takes more than `bytesMax` bytes in UTF-8. Short text need not be encoded, because a
- * UTF-16 unit takes at most three bytes.
+ * Whether the text takes more than `bytesMax` bytes in UTF-8. A short text is not encoded to find out,
+ * because each UTF-16 code unit takes at most three bytes.
  */
 export function exceedsBytes(text: string, bytesMax: number): boolean {
   return text.length > bytesMax || (text.length * 3 > bytesMax && utf8Length(text) > bytesMax);

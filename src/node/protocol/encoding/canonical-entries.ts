@@ -10,8 +10,8 @@ export interface Range {
 }
 
 /**
- * The positions at which the entries of an object or array begin, counted from `offset`. The last position is
- * where one more entry would begin.
+ * The byte positions at which the entries of an object or array begin, relative to `offset`. There is one
+ * extra position at the end, which is where a further entry would begin.
  */
 export interface Layout {
   readonly offset: number;
@@ -21,9 +21,9 @@ export interface Layout {
 const layouts = new WeakMap<Uint8Array, ReadonlyMap<number, Layout>>();
 
 /**
- * Remembers where the entries of objects and arrays begin in these bytes, so that `entriesOf` need not scan
- * megabytes that were just printed. `known` is keyed by the offset at which each object or array starts, or
- * at which its field starts.
+ * Caches where the entries of objects and arrays begin in these bytes. The code that printed the bytes
+ * already knows the positions, so `entriesOf` need not scan megabytes to find them again. The key of `known`
+ * is the offset at which an object or array starts, or at which its field name starts.
  */
 export function rememberLayouts(canonical: Uint8Array, known: ReadonlyMap<number, Layout>): void {
   layouts.set(canonical, known);
@@ -38,9 +38,11 @@ const openBracket = 0x5b;
 const closeBracket = 0x5d;
 
 /**
- * Returns the byte ranges of an array's elements, or of an object's fields with their names. `range` covers
- * the array or object, and may include its field name. A value of any other type has no entries. Only entries
- * that touch the range `part` are returned, and the bytes after them are not read.
+ * Returns the byte ranges of an array's elements, or of an object's fields including their names. For any
+ * other value the list is empty.
+ *
+ * `range` covers the array or object, and may include its field name. If `part` is given, only the entries
+ * that touch that range are returned, and the bytes after them are not read.
  */
 export function entriesOf(canonical: Uint8Array, range: Range, part = range): readonly Range[] {
   const last = range.end - 1;
@@ -83,8 +85,8 @@ export function textOf(canonical: Uint8Array, { start, end }: Range): string {
 }
 
 /**
- * The text that identifies an entry among its neighbours: the quoted name of a field, or the whole of an
- * element.
+ * Returns the text that identifies an entry within its object or array. For a field, that is its quoted name.
+ * For an array element, it is the element's whole text.
  */
 export function keyOf(canonical: Uint8Array, { start, end }: Range): string {
   const isQuoted = canonical[start] === quote;

@@ -16,7 +16,7 @@ export function canonicalText(value: Json): string {
 }
 
 /**
- * Maps an object to the canonical bytes that it was read from. An object that was read is never changed, so
+ * Maps a parsed object to the canonical bytes that it was parsed from. Parsed objects are never modified, so
  * the bytes stay valid.
  */
 const sources = new WeakMap<object, Uint8Array>();

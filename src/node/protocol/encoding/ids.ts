@@ -1,7 +1,7 @@
 /** Checks the written form of ids: the fingerprints of keys, and UUIDs such as a grove's id. */
 import { isHex } from './hex.ts';
 
-/** The grove id of a node that has not joined one yet. */
+/** The placeholder for the grove id of a node that has not joined a grove yet. */
 export const nilUuid = '00000000-0000-0000-0000-000000000000';
 
 const uuidPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;

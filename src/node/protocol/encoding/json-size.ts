@@ -1,6 +1,6 @@
 /**
- * The size of a payload's JSON, without printing it. Successive payloads share most entries, so each entry is
- * measured once.
+ * Calculates the size of a payload's JSON without printing the whole payload. Successive payloads share most
+ * of their list entries, so the size of each entry is measured once and cached.
  */
 import { memoized } from '../memoized.ts';
 import type { Json, JsonObject } from '../types.ts';
@@ -20,8 +20,9 @@ const sizeOfObject = memoized<object, JsonSize>(printedSize);
 const sizeByEntries = memoized((entries: readonly Json[]) => sizeOfList(entries, sizeOf));
 
 /**
- * Whether this field of a payload is a list whose entries are reused as the same objects by the next payload,
- * and so are worth caching. That is not so for `params`, whose objects are created again for each payload.
+ * Whether this field of a payload is a list whose entries are worth caching, because the next payload reuses
+ * the same objects. That is true of every list except `params`, whose objects are created again for each
+ * payload.
  */
 export function sharesEntries(name: string, field: Json): field is readonly Json[] {
   return Array.isArray(field) && name !== 'params';

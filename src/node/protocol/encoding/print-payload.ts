@@ -1,7 +1,7 @@
 /**
- * Prints a newly drafted payload as canonical bytes. Successive payloads share most entries of their lists.
- * So the unchanged beginning and end of each list are copied from the payload that was printed last, and the
- * bytes of the other entries are cached.
+ * Prints a newly drafted payload as canonical bytes. Successive payloads share most entries of their lists,
+ * which saves work in two ways. The unchanged start and end of each list are copied from the payload that was
+ * printed last. The bytes of the remaining entries are cached for each entry.
  */
 import { joinCanonical } from '../crypto/signing.ts';
 import { memoized } from '../memoized.ts';

@@ -1,6 +1,7 @@
 /**
- * Helpers that write a value in the syntax of a file format. Each either quotes the value so that the
- * format's parser returns exactly the same value, or refuses it. They return the text or the reason.
+ * The template helpers that write a value in the syntax of a file format. A helper quotes the value so that
+ * the format's parser reads back exactly the same value. If that is impossible, it returns the reason
+ * instead.
  */
 
 export type Written =
@@ -15,14 +16,17 @@ export type Helper = (value: string) => Written;
 export const breaksLine = /[\u{0}-\u{1f}\u{7f}-\u{9f}\u{2028}\u{2029}]/u;
 const hiddenInJson = /[\u{7f}-\u{9f}\u{2028}\u{2029}\u{feff}]/gu;
 
-/** The characters of `breaksLine` except tab and LF, plus lone surrogates, which UTF-8 cannot encode. */
+/**
+ * Matches the characters that a `.env` file cannot hold. These are the characters of `breaksLine` other than
+ * tab and LF, and also lone surrogates, which UTF-8 cannot encode.
+ */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: refusing them is the point
 const unfitForDotenv = /[\u{0}-\u{8}\u{b}-\u{1f}\u{7f}-\u{9f}\u{2028}\u{2029}\p{Surrogate}]/u;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: XML 1.0 has no way to write these
 const unfitForXml = /[\u{0}-\u{8}\u{b}\u{c}\u{e}-\u{1f}\u{fffe}\u{ffff}\p{Surrogate}]/u;
 /**
- * Matches the characters that must be escaped in XML: those of markup, and the white space that a parser
- * would normalise in an attribute.
+ * Matches the characters that must be escaped in XML. These are the markup characters, and the white space
+ * that a parser would normalise in an attribute.
  */
 const escapedInXml = /[&<>"'\t\n\r\u{7f}-\u{9f}\u{2028}\u{2029}]/gu;
 const xmlEntities: { readonly [character: string]: string } = {
@@ -57,7 +61,7 @@ export const helpers: { readonly [name: string]: Helper } = {
     breaksLine.test(value)
       ? refuse(`${lineProblem}, and a file of variables is one of lines`)
       : write(`"${value.replace(/["\\`$]/g, '\\$&')}"`),
-  /** A JSON string with its quotes, which is also a valid YAML string. */
+  /** Writes the value as a JSON string, including the quotes. The result is also a valid YAML string. */
   json: (value) => write(JSON.stringify(value).replace(hiddenInJson, unicodeEscape)),
   /** Quotes the value as one parameter of an nginx directive. */
   nginx: (value) => {
@@ -84,7 +88,7 @@ export const helpers: { readonly [name: string]: Helper } = {
 
 export const helperNames: readonly string[] = Object.keys(helpers);
 
-/** The one helper that writes bytes instead of text. */
+/** The name of the only template helper that writes bytes instead of text. */
 export const bytesHelperName = 'from-base64';
 
 /** Decodes padded base64, which may span several lines. Returns null for any other text. */
@@ -95,9 +99,9 @@ export function decodedBytes(value: string): Uint8Array | null {
 }
 
 /**
- * Quotes a value for use after `NAME=` in a `.env` file. There is no escape sequence that Node,
- * python-dotenv, Compose and a shell all read in the same way. So the value is written unchanged, between the
- * kind of quotes in which all of them take it literally, or else it is refused.
+ * Quotes a value for use after `NAME=` in a `.env` file. Node, python-dotenv, Compose and shells have no
+ * escape sequence that they all read in the same way, so the value is never escaped. It is put in single or
+ * double quotes, whichever makes all of them take it literally. If neither does, the value is refused.
  */
 function dotenv(value: string): Written {
   const unfit = (what: string) =>
@@ -114,31 +118,31 @@ function dotenv(value: string): Written {
 }
 
 /**
- * Converts line ends to CRLF. In a template that asks for CRLF, this applies to its text and to the values of
- * `{{{name}}}`.
+ * Converts line ends to CRLF. If a template asks for CRLF, this is applied to the template's own text and to
+ * the values that `{{{name}}}` inserts.
  */
 export function withCrlf(text: string): string {
   return text.replace(/\r?\n/g, '\r\n');
 }
 
 /**
- * Returns every spelling in which a value can turn up, so that a secret can be found and hidden in a
- * command's output. These are the forms that a template can write, without the quotes around them, and the
- * forms in which programs print the value.
+ * Returns every spelling in which a value can appear, so that a secret can be found and hidden in a command's
+ * output. The list has the forms that templates write, without their surrounding quotes, and the forms in
+ * which programs print the value.
  */
 export function writtenForms(value: string): readonly string[] {
   const written = Object.values(helpers).flatMap((helper) => {
     const form = helper(value);
-    // Strip the quotes that the helper has added. A leading quote always comes from the helper, because the
-    // helpers that add no quotes escape those in the value.
+    // Strip the quotes that the helper has added. A leading quote cannot be part of the value itself, because
+    // a helper that adds no quotes escapes any quotes in the value.
     return form.ok ? [/^["']/.test(form.text) ? form.text.slice(1, -1) : form.text] : [];
   });
   return [value, withCrlf(value), ...printedForms(value), ...written];
 }
 
 /**
- * Returns the forms in which programs print a text in an error: the JSON of Node, Python and Go, Python's
- * `repr`, `ascii` and bytes, and Node's `inspect`.
+ * Returns the forms in which programs print a string in an error message. These are JSON as Node, Python and
+ * Go write it, Python's `repr`, `ascii` and bytes literals, and Node's `inspect`.
  */
 function printedForms(value: string): readonly string[] {
   if (/^[\w .,:;=+/@-]*$/.test(value)) return [];

@@ -1,6 +1,6 @@
 /**
- * Reads JSON that has to be in canonical form: the strict reader parses it, and printing the value again must
- * give the same text.
+ * Parses JSON that must be in canonical form. To check the form, the text is parsed with the strict parser
+ * and printed again, and the result must equal the input.
  */
 import { type PayloadLimits, payloadLimits } from '../limits.ts';
 import type { Json, JsonObject } from '../types.ts';
@@ -31,8 +31,8 @@ function readPrinted(text: string | null, limits: Limits): JsonObject | null {
 }
 
 /**
- * Prints the canonical text. If all fields are sorted and all numbers are whole, `JSON.stringify` gives that
- * text many times faster.
+ * Returns the canonical text of a value. If all fields are already sorted and all numbers are integers, it
+ * uses `JSON.stringify`, which gives the same text many times faster.
  */
 export function reprint(value: Json): string {
   return isInOrder(value) ? JSON.stringify(value) : canonicalText(value);

@@ -18,7 +18,10 @@ export type JsonRefusalCode =
   | 'too_deep'
   | 'too_many_values';
 
-/** Why a text was refused. `at` is the position in UTF-16 units; null when the bytes are not valid text. */
+/**
+ * Says why a text was refused. `at` is the position in UTF-16 code units, or null if the bytes could not be
+ * decoded as text.
+ */
 interface JsonRefusal {
   readonly code: JsonRefusalCode;
   readonly message: string;
@@ -26,7 +29,7 @@ interface JsonRefusal {
 }
 
 /**
- * A parsed value whose numeric top-level field `nonce` was taken out. That number is kept as a string of
+ * A parsed value, with its numeric top-level field `nonce` split off. The nonce is kept as a string of
  * digits, because it may be too large for a JavaScript number.
  */
 interface JsonWithNonce {
@@ -56,8 +59,9 @@ export function parseStrictJson(
 
 // g[impl read.nonce]
 /**
- * Like `parseStrictJson`, but returns a whole number under the top-level key `nonce` as its digits, so that
- * numbers of 64 bits survive. A `nonce` that is not a number stays in the value.
+ * Like `parseStrictJson`, but if the top-level field `nonce` is an integer, it is returned separately as a
+ * string of digits. That way a 64-bit number loses no precision. A `nonce` that is not a number stays in the
+ * value.
  */
 export function parseStrictJsonWithNonce(
   bytes: Uint8Array,
@@ -100,7 +104,7 @@ function refuse(
   return { ok: false, reason: { code, message, at } };
 }
 
-/** Thrown to end the reading at any depth. Only `Reader.read` catches it. */
+/** The parser throws this to stop at any depth of nesting. Only `Reader.read` catches it. */
 class Refused {
   readonly refusal: JsonRefusal;
 
@@ -331,7 +335,8 @@ class Reader {
 }
 
 /**
- * Characters that stand for themselves in a string: all but control characters, the quote and the backslash.
+ * Matches a run of characters that need no escape in a JSON string: everything except control characters, the
+ * quote and the backslash.
  */
 const plainRun = /[ !#-[\]-\uffff]+/y;
 
@@ -343,7 +348,7 @@ export function isObject(value: Json | undefined): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** A whole number that is not negative. */
+/** Whether a value is an integer that is not negative. */
 export function isCount(value: unknown): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
 }

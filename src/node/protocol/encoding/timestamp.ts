@@ -1,13 +1,16 @@
 /**
- * Parses and prints RFC 3339 timestamps in UTC. Timestamps of signed payloads stay text, because other
- * implementations may print fractions of a second.
+ * Parses and prints RFC 3339 timestamps in UTC. The timestamp in a signed payload is kept as its original
+ * text, because other implementations may write fractions of a second.
  */
 import { timestampCharactersMax } from '../limits.ts';
 
 /** The pattern excludes hour 24, which `Date.parse` would take for the next day. */
 const pattern = /^\d{4}-\d{2}-\d{2}T(?:[01]\d|2[0-3]):\d{2}:\d{2}(?:\.\d+)?Z$/;
 
-/** Milliseconds since the Unix epoch, or null when the text is not a real moment in UTC. */
+/**
+ * Parses a timestamp to milliseconds since the Unix epoch. Returns null if the text is not a valid date and
+ * time in UTC.
+ */
 export function parseTimestamp(text: string): number | null {
   // The last result is cached, because a payload's date is read when it is validated and again when it is
   // compared with the clock.
@@ -29,7 +32,7 @@ function readTimestamp(text: string): number | null {
   return day <= 28 || new Date(milliseconds).getUTCDate() === day ? milliseconds : null;
 }
 
-/** Caches the text of the last second, because many timestamps fall into the same one. */
+/** Caches the most recently formatted second, because many timestamps fall within the same second. */
 let printed = { second: Number.NaN, text: '' };
 
 /** Prints a timestamp as Grove always writes it, in whole seconds and ending in `Z`. */

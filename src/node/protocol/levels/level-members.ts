@@ -7,8 +7,8 @@ import type { Group, GroupEdit, Member, Place, Trial, Value } from '../types.ts'
 import { byPlace, type DraftLevels, inPlaceOrder, isSealed, mapTrials, usesLevels } from './places.ts';
 
 /**
- * Returns the groups after the edits. Names that differ only in letter case mean the same group. An unchanged
- * list stays the same object.
+ * Applies the edits to the groups. Group names are compared without regard to case. If nothing changes, the
+ * same array is returned.
  */
 export function editedGroups(
   groups: readonly Group[] | undefined,
@@ -29,16 +29,16 @@ export function editedGroups(
   return isChanged ? [...edited.values()].sort((left, right) => (left.name < right.name ? -1 : 1)) : groups;
 }
 
-/** The edits that put one member into these groups. */
+/** Returns the edits that add one member to each of these groups. */
 export function joining(fingerprint: string, groups: readonly string[] = []): readonly GroupEdit[] {
   return groups.map((name) => ({ name, add: [fingerprint], remove: [] }));
 }
 
 // g[impl levels.replacement]
 /**
- * When a machine replaces other members, gives it their group memberships and the values that were set for
- * them individually. A value that is already set for the successor takes precedence. The successor does not
- * join any trial.
+ * When the machine `successor` replaces other members, it inherits their group memberships and their
+ * individual values. A value that is already set for the successor takes precedence. The successor does not
+ * take their place in a trial.
  */
 export function passedOn(
   { groups, values, ...trials }: DraftLevels,
@@ -63,8 +63,8 @@ export function passedOn(
 
 // g[impl levels.removal]
 /**
- * Drops the group memberships and values of nodes that are no longer members. A trial counts the members that
- * it loses in `removed`.
+ * Drops the group memberships and values of nodes that are no longer members. If a trial loses members, their
+ * number is added to the trial's field `removed`.
  */
 export function levelsOfMembers(levels: DraftLevels, members: readonly Member[]): DraftLevels {
   if (!usesLevels(levels)) return levels;

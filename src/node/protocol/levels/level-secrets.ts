@@ -31,7 +31,10 @@ import type { Payload, Result, SealedValue, Trial, Value, WrappedKey } from '../
 import { valuesOf } from './member-values.ts';
 import { isSealed, mapTrials, onLevels, placeKey, placeOf, trialsOf, withLevels } from './places.ts';
 
-/** Seals a value with a new key, which only this node gets until `withReaders` adds the others. */
+/**
+ * Encrypts a value with a new key, and wraps that key for this node only. `withReaders` later wraps it for
+ * the other readers.
+ */
 export function sealValue(
   groveId: string,
   secret: Omit<SealedValue, 'value' | 'for'>,
@@ -50,7 +53,10 @@ export function sealValue(
   return sealed;
 }
 
-/** Whether the value of a group or a member is a secret of this kind and text. */
+/**
+ * Whether `value` is a secret of this kind that decrypts to this text. Only secrets with their own key, such
+ * as those of a group or a member, can match.
+ */
 export function hasText(
   { grove_id: groveId }: Payload,
   value: Value | undefined,
@@ -95,7 +101,7 @@ export function withReaders(payload: Payload, sealer: SecretSealer | undefined):
   });
 }
 
-/** The secrets of groups and members, and those under trial. */
+/** Returns the secrets that are set on groups and members, and the secrets in trials. */
 export function levelSecrets(payload: Payload): readonly SealedValue[] {
   const inForce = sealedAmong(payload.values ?? []);
   const tried = trialsOf(payload).flatMap(({ set }) => sealedAmong(set));
@@ -110,7 +116,8 @@ export function allSecrets(payload: Payload): readonly SealedValue[] {
 const sealedAmong = memoized((values: readonly Value[]) => values.filter(isSealed));
 
 /**
- * Returns the secrets of groups, members and trials whose wrapped keys do not match their readers exactly.
+ * Returns the secrets of groups, members and trials whose list of wrapped keys is out of date. Either a
+ * reader lacks its key, or a former reader still has a key.
  */
 const withOtherReaders = memoized((payload: Payload) => {
   const isUntried = trialsOf(payload).length === 0;
@@ -125,9 +132,9 @@ const withOtherReaders = memoized((payload: Payload) => {
 });
 
 /**
- * Marks each secret of a single member whose wrapped keys were found complete, with the leader and standbys
- * at that time. Outside trials, the readers of such a secret change only when the leader or the standbys do,
- * so the check can be skipped until then.
+ * Remembers the secrets of single members that were found to have all their keys. Each secret maps to the
+ * leader and standbys at the time of that check. While no trial is running, such a secret's readers change
+ * only when the leader or the standbys do, so the check need not be repeated until then.
  */
 const servedUnder = new WeakMap<SealedValue, string>();
 
@@ -162,8 +169,8 @@ function lackingOf(readers: ReadonlySet<string>, keys: readonly WrappedKey[] = [
 }
 
 /**
- * The keys of `levelSecrets` that the leader has yet to wrap, because it did not know the reader's public
- * key.
+ * Lists the keys that the leader still has to wrap for secrets of groups, members and trials. A key is
+ * missing when the leader did not know the reader's public key.
  */
 export function awaitedKeys(payload: Payload): readonly { readonly fp: string; readonly place: string }[] {
   return unservedSecrets(payload).flatMap(({ secret, lacking }) =>
@@ -172,8 +179,8 @@ export function awaitedKeys(payload: Payload): readonly { readonly fp: string; r
 }
 
 /**
- * Returns the secrets of groups, members and trials whose wrapped keys do not match their readers, each with
- * the fingerprints of the readers that lack a key.
+ * Returns the secrets of groups, members and trials whose list of wrapped keys is out of date. Each comes
+ * with the fingerprints of the readers that still lack a key.
  */
 export const unservedSecrets = memoized((payload: Payload) =>
   withOtherReaders(payload).map((secret) => ({
@@ -182,7 +189,10 @@ export const unservedSecrets = memoized((payload: Payload) =>
   })),
 );
 
-/** Fingerprints of the members that await the key of a secret that is not for every member. */
+/**
+ * Returns the fingerprints of the members that are still waiting for the key of a restricted secret, which is
+ * a secret that only some members may read.
+ */
 export function awaitedReaders(payload: Payload): readonly string[] {
   const named = secretsOf(payload).flatMap(
     (secret) => secret.for?.filter(({ key }) => key === pendingKey) ?? [],
@@ -191,8 +201,8 @@ export function awaitedReaders(payload: Payload): readonly string[] {
 }
 
 /**
- * Returns the fingerprints of the members that cannot open one of the secrets that apply to them, because the
- * leader has not yet wrapped its key for them.
+ * Returns the fingerprints of the members that cannot open one of their secrets yet, because the leader has
+ * not wrapped the key for them.
  */
 export function membersAwaitingKeys(payload: Payload): ReadonlySet<string> {
   const isWithoutValue = (fp: string) =>
@@ -202,7 +212,7 @@ export function membersAwaitingKeys(payload: Payload): ReadonlySet<string> {
   return new Set(awaitedReaders(payload).filter(isWithoutValue));
 }
 
-/** Whether the member is a reader of this secret, and its key is still on its way. */
+/** Whether the member is meant to read this secret, but the leader has not wrapped the key for it yet. */
 export function awaitsKey(payload: Payload, secret: SealedValue, fingerprint: string): boolean {
   if (secret.for === undefined || (secret.on === undefined && trialWith(payload, secret) === undefined))
     return isKeyAwaited(payload, secret.name, fingerprint);
@@ -211,8 +221,8 @@ export function awaitsKey(payload: Payload, secret: SealedValue, fingerprint: st
 
 // g[impl levels.no-lower-level]
 /**
- * Decrypts a secret on any level. A refusal says why this node cannot open it, as the end of a sentence that
- * begins with the param's name.
+ * Decrypts a secret on any level. On failure, the reason says why this node cannot open the secret. It is the
+ * end of a sentence, and the caller puts the param's name in front of it.
  */
 export function openValue(payload: Payload, secret: SealedValue, own: OwnKey): Result<string, string> {
   if (secret.for === undefined) return openSecret(payload, secret.name, own);
@@ -222,9 +232,11 @@ export function openValue(payload: Payload, secret: SealedValue, own: OwnKey): R
 
 // g[impl levels.carried]
 /**
- * Copies the values of groups and members into a new grove that replaces `from`. A trial is not copied. A
- * secret that this node cannot open is kept as an empty entry without keys, so that its members do not
- * silently fall back to their group's or the grove's value.
+ * Copies the values of groups and members into a new grove that replaces the grove `from`. A trial is not
+ * copied.
+ *
+ * If this node cannot decrypt a secret, the secret is kept as an empty entry without keys. Otherwise the
+ * members that used it would silently fall back to their group's or the grove's value.
  */
 export function* carryValuesInSteps(
   from: Payload,

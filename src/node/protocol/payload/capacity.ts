@@ -1,13 +1,13 @@
 /**
- * The capacity of a grove: the size up to which its leader lets a payload grow.
+ * The capacity of a grove is the size up to which its leader lets a payload grow.
  *
- * The capacity is a field of the payload, so it is signed and survives a change of leader. A node that is
- * joining, is repairing its database or was off may not have a payload with that field yet. A message that
- * carries a payload therefore also states the capacity at its start, and the sender proves that number with a
- * member list that the leader has signed (`roster.ts`).
+ * The capacity is a field of the payload, so it is signed and survives a change of leader. But a node may not
+ * know the current capacity yet, because it is joining, is repairing its database or was off. So a message
+ * that carries a payload also states the capacity, at the start of the message. The sender proves the stated
+ * capacity with a member list that the leader has signed (`roster.ts`).
  *
- * What must always hold: a grove at the default capacity has no such field, and has the bounds of
- * `limits.ts`.
+ * What must always hold: at the default capacity, a payload has no `capacity` field, and the limits in
+ * `limits.ts` apply.
  */
 import { isHex } from '../encoding/hex.ts';
 import { isObject } from '../encoding/strict-json.ts';
@@ -34,14 +34,14 @@ export function capacityOf({ capacity }: Pick<Payload, 'capacity'>): number {
 }
 
 /**
- * Sets the capacity of a drafted payload. `capacity.roster`, a signature that covers the version number and
- * the members, is left empty, because it can be made only when the draft is complete.
+ * Sets the capacity of a drafted payload. The signature `capacity.roster` is left empty for now. It covers
+ * the version number and the members, so it can be made only when the draft is complete.
  */
 export function withCapacity({ capacity: _earlier, ...payload }: Payload, bytes: number): Payload {
   return bytes === payloadBytesLeaderMax ? payload : { ...payload, capacity: { bytes, roster: '' } };
 }
 
-/** A size as `capacity --max` takes it: `4MiB`, `240KiB`, or else the number of bytes. */
+/** Formats a size in the form that `capacity --max` accepts: `4MiB`, `240KiB`, or a plain number of bytes. */
 export function formatCapacity(bytes: number): string {
   if (bytes % mebibyte === 0) return `${bytes / mebibyte}MiB`;
   return bytes % kibibyte === 0 ? `${bytes / kibibyte}KiB` : String(bytes);

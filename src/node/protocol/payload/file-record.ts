@@ -1,9 +1,9 @@
 /**
- * The leader's record of changes made by hand. The next params file may predate them, and must not silently
- * undo them.
+ * The file record is the leader's record of changes that were made by hand. The next params file that is
+ * applied may be older than those changes, and must not silently undo them.
  *
- * Each draft derives the next record from the one before. The leader stores it with the version, and
- * `file-record-copy.ts` puts a part of it into the version for the next leader.
+ * Each draft of a payload also computes the updated record. The leader stores the record with the version.
+ * `file-record-copy.ts` also puts part of the record into the payload, for the next leader.
  *
  * What must always hold: nothing in the record is derived from the text of a secret.
  */
@@ -28,16 +28,17 @@ import type { Change, FileFacts, FileRecord, Payload, Place, TakenBack, Value } 
 import { appOfParam, shortDigest } from './signed-app.ts';
 
 /**
- * The most undone values that the record remembers. The limit is high because undoing one change to a table
- * of sites can undo a value for every site.
+ * The maximum number of undone values in the record. The limit is high because a single undo can affect a
+ * value of every site, for example when it reverses a change to a CSV table of sites.
  */
 const takenBackMax = 4_096;
 
 export const emptyFileRecord: FileRecord = { seq: 0, takenBack: [], deployed: [], joined: [], tabled: [] };
 
 /**
- * Encodes a member's membership of a group as a `Place` (a param name and a level), so that the record can
- * treat it like a value. The name begins with `@`, which no param name does.
+ * Represents "this member is in this group" as a `Place` (a param name and a level), so that the record can
+ * treat a group membership like a value. The name is `@` plus the fingerprint, so it cannot clash with the
+ * name of a param.
  */
 export const seatOf = (fingerprint: string, group: string): Place => ({ name: `@${fingerprint}`, on: group });
 /**
@@ -49,16 +50,16 @@ export const seatedMember = ({ name }: Place) => (name.startsWith('@') ? name.sl
 export const stateOfText = (text: string) => shortDigest(sha256Hex(utf8Bytes(text)));
 export const isEmptyState = (state: string) => state.startsWith('-');
 /**
- * The record writes an undone secret as `#` and the number of a version that contains the secret. Returns
- * that number, or undefined if the text has another form.
+ * The record never stores an undone secret itself. It stores a reference such as `#42`, which means the
+ * secret as it was in version 42. Returns that version number, or undefined if `state` is no such reference.
  */
 export const versionOfSecret = (state: string) =>
   state.startsWith('#') ? Number(state.slice(1)) : undefined;
 export const takenBackKey = (one: TakenBack) => `${one.was} ${placeKey(one)}`;
 
 /**
- * Describes the current value of a param on one level, or a group membership, in the notation of
- * `TakenBack.was`. Values on trial count as if they were already promoted.
+ * Returns the current state of a place, written as described at `TakenBack.was`. The place is either a param
+ * on one level or a group membership. Values on trial count as if they were already promoted.
  */
 export function stateAt(payload: Payload, place: Place): string {
   const member = seatedMember(place);
@@ -86,8 +87,8 @@ const triedValues = memoized(
 );
 
 /**
- * Returns the value that would apply if this level had none: a member's comes from its groups or the grove,
- * and a group's from the grove.
+ * Returns the value that a level would inherit if it had no value of its own. A member inherits from its
+ * groups or from the grove, and a group inherits from the grove.
  */
 export function inheritedValue(payload: Payload, { name, on }: Place): Value | undefined {
   const levels = on === undefined ? [] : [...groupsOf(payload, on), undefined];
@@ -100,16 +101,19 @@ export function differsAt(before: Payload, after: Payload, place: Place): boolea
     : before.groups !== after.groups && stateAt(before, place) !== stateAt(after, place);
 }
 
-/** One version, and the change that makes it. */
+/** One step from a payload to the next, with the change that causes it. */
 export interface RecordStep {
   readonly change: Change;
-  /** True if the leader itself asks for the change, and false if a person does. */
+  /** True if the leader makes the change automatically, and false if a person asked for it. */
   readonly isOwn: boolean;
   readonly before: Payload;
   readonly after: Payload;
 }
 
-/** The record after a version. Returns the same object if the version does not affect the record. */
+/**
+ * Returns the record as it is after this step. If the step changes nothing in it, the same object is
+ * returned.
+ */
 export function recordAfter(record: FileRecord, step: RecordStep): FileRecord {
   const { change, before, after } = step;
   const facts = change.kind === 'settings' ? change.file : undefined;
@@ -121,13 +125,13 @@ export function recordAfter(record: FileRecord, step: RecordStep): FileRecord {
     joined: joinedAfter(known.joined, step),
     tabled: tabledAfter(known.tabled, step),
   };
-  // A new leader raises the record's number, so that its copy counts as newer than the record that any
-  // earlier leader has stored.
+  // When the leader changes, raise the record's `seq` even if its entries are the same. The new leader's copy
+  // then counts as newer than any record that an earlier leader has stored.
   const isInherited = before.leader_fp !== after.leader_fp && record.seq > 0;
   return hasSameEntries(record, next) && !isAhead && !isInherited ? record : { ...next, seq: after.seq };
 }
 
-/** Updates the record with what a params file says. Returns the same object if the file says nothing new. */
+/** Updates the record after a params file was applied. Returns the same object if nothing changes. */
 export function withFileFacts(record: FileRecord, facts: FileFacts): FileRecord {
   const [settled, named] = [new Set(facts.settled), new Set(facts.members)];
   const next = {
@@ -146,9 +150,9 @@ export function withFileFacts(record: FileRecord, facts: FileFacts): FileRecord 
 
 // g[impl taken-back.founded]
 /**
- * Adapts the record for the first version of a grove that is founded again. Version numbers restart there, so
- * the old entries get the number 0, which no version has. Entries for undone secrets also point to version 0,
- * because the old versions that held those secrets can no longer be opened.
+ * Converts the record for a new grove that replaces the old one (`found-again`). Version numbers start again
+ * at 1 there, so the old entries get `seq` 0, which no version has. References to undone secrets also become
+ * `#0`, because the old grove's versions can no longer be opened.
  */
 export function recordOfNewGrove(record: FileRecord, { members }: Pick<Payload, 'members'>): FileRecord {
   const listed = new Set(members.map(({ fp }) => fp));
@@ -205,8 +209,9 @@ function takenBackAfter(known: readonly TakenBack[], step: RecordStep): readonly
       return { ...one, ...(member === undefined ? { on: successor } : seatOf(successor, level)) };
     })
     .filter((one) => !isBack(one));
-  // Drop the digests of params that are secrets now. A password may have been plain text by mistake, and its
-  // digest would let every member test guesses.
+  // The record stores an undone plain value as a digest. Drop that digest if the param has since become a
+  // secret. A password may have been published as plain text by mistake, and any member could test guesses
+  // against its digest.
   const secrets = new Set([
     ...allSecretNames(after),
     ...trialsOf(after).flatMap(({ set }) => set.filter(isSealed).map(({ name }) => name)),
@@ -238,8 +243,9 @@ function placesGoingBack({ change, isOwn, before }: RecordStep): readonly Place[
 }
 
 /**
- * Returns a function that follows replacements of members. It maps a removed member to the member that now
- * has its label, or to undefined if the label is unused. Groups and remaining members map to themselves.
+ * Returns a function that maps a level before this step to the same level after it. A removed member maps to
+ * the member that replaced it, which is the member that now has its label, or to undefined if there is none.
+ * Groups and remaining members map to themselves.
  */
 function successors({ before, after }: RecordStep): (level: string) => string | undefined {
   if (before.members === after.members) return (level) => level;
@@ -253,10 +259,12 @@ function successors({ before, after }: RecordStep): (level: string) => string | 
 }
 
 /**
- * Cuts the list of undone values down to `max` entries. Each version gets an equal share, as does each param
- * within a version, and newer entries are preferred. A single entry is enough to detect a params file that
- * still contains an undone commit. Equal shares therefore lose little, and they keep the undo of a large
- * commit from evicting the undo of a single value.
+ * Cuts the list of undone values down to `max` entries. The space is shared equally between versions, and
+ * within a version between params. Newer entries are preferred.
+ *
+ * Equal shares lose little: one entry from an undone commit is enough to detect a params file that still
+ * contains that commit. They also ensure that undoing a large commit does not evict the entry for an undo of
+ * a single value.
  */
 export function mostTelling(all: readonly TakenBack[], max: number): readonly TakenBack[] {
   if (all.length <= max) return all;
@@ -267,7 +275,7 @@ export function mostTelling(all: readonly TakenBack[], max: number): readonly Ta
   return all.filter((one) => kept.has(one));
 }
 
-/** The first entry of each share, then the second of each, and so on. */
+/** Interleaves the lists round-robin: the first entry of each list, then the second of each, and so on. */
 function inTurns(shares: Iterable<readonly TakenBack[]>): readonly TakenBack[] {
   return [...shares]
     .flatMap((share) => share.map((one, rank) => ({ one, rank })))

@@ -1,10 +1,11 @@
 /**
- * Finds the splices that turn one canonical payload into the next.
+ * Computes the patch that turns one canonical payload into the next. A patch is a list of splices, and each
+ * splice replaces one range of bytes.
  *
- * Members pay for every byte, so a patch should be as long as the change and not as long as the unchanged
- * params between two changes. The search follows the structure of the JSON. It pairs the fields of two
- * objects by name and the elements of two arrays by their text, compares each pair in the same way, and
- * replaces the bytes between the pairs.
+ * Members pay for every byte that they receive, so a patch should contain only what changed, and not the
+ * unchanged params between two changes. The search therefore follows the structure of the JSON. It pairs up
+ * the fields of two objects by name, and the elements of two arrays by their text. It then compares each pair
+ * recursively, and replaces the bytes between the pairs.
  *
  * A poor pairing makes a patch longer but never wrong, because every byte lies either in a pair or between
  * two pairs.
@@ -20,12 +21,12 @@ interface Sides<Side> {
 }
 
 type Bytes = Sides<Uint8Array> & { readonly views: Sides<DataView> };
-/** A range of the base, and the range that takes its place. */
+/** A byte range in the base payload, and the range that replaces it in the next payload. */
 type Pair = Sides<Range>;
 
 /**
- * Roughly how many bytes one more splice adds to a line. Searching a shorter range for unchanged bytes cannot
- * save anything.
+ * The approximate overhead of one splice in a message, in bytes. A changed range that is no longer than this
+ * is replaced whole, because splitting it into more splices cannot save anything.
  */
 const spliceBytes = 16;
 
@@ -59,16 +60,17 @@ function changesIn(bytes: Bytes, pair: Pair): readonly Pair[] {
     changes.push(replaceUpTo(entry.base.start, entry.next.start), changesIn(bytes, entry));
     done = { base: entry.base.end, next: entry.next.end };
   }
-  // Do not compare the common end of the two ranges again, because it may have megabytes.
+  // If all that remains is the suffix that both ranges share, do not compare it again. It may be megabytes
+  // long.
   const isInCommonEnd =
     done.base >= differing.base.end && done.base - differing.base.end === done.next - differing.next.end;
   return [...changes.flat(), ...(isInCommonEnd ? [] : replaceUpTo(pair.base.end, pair.next.end))];
 }
 
 /**
- * Pairs the JSON entries (fields or array elements) of the base with those of the next payload, within the
- * range where the two differ. If one entry was removed and another was added in the same position, they are
- * paired too, since that was probably an edit.
+ * Matches the JSON entries (fields or array elements) of the base payload with those of the next payload,
+ * within the range where the payloads differ. If an entry was removed and another was added in the same
+ * position, the two are matched as well, because that was probably an edit.
  */
 function pairEntries(bytes: Bytes, pair: Pair, differing: Pair): readonly Pair[] {
   const keyed = (side: keyof Pair) =>
@@ -78,8 +80,8 @@ function pairEntries(bytes: Bytes, pair: Pair, differing: Pair): readonly Pair[]
     }));
   const [before, after] = [keyed('base').reverse(), keyed('next').reverse()];
   /**
-   * For each key, how many more unpaired entries the base has than the next payload. A positive number means
-   * removals, and a negative one additions.
+   * For each key, the number of unpaired entries in the base minus the number in the next payload. A positive
+   * number means that entries were removed, and a negative number that entries were added.
    */
   const surplus = new Map<string, number>();
   const count = (key: string, step: number) => surplus.set(key, (surplus.get(key) ?? 0) + step);
@@ -104,8 +106,8 @@ function pairEntries(bytes: Bytes, pair: Pair, differing: Pair): readonly Pair[]
 }
 
 /**
- * The two ranges without their common beginning and end, widened to whole characters. Empty when the ranges
- * are equal.
+ * Trims the common prefix and suffix off the two ranges, without cutting through a UTF-8 character. Returns a
+ * list with that one trimmed pair, or an empty list if the ranges are equal.
  */
 function differingPart({ base, next, views }: Bytes, pair: Pair): readonly Pair[] {
   const shorter = Math.min(lengthOf(pair.base), lengthOf(pair.next));
@@ -126,8 +128,8 @@ function differingPart({ base, next, views }: Bytes, pair: Pair): readonly Pair[
 }
 
 /**
- * The number of equal bytes at the beginning. Nearly the whole payload is equal, so four bytes are compared
- * at once.
+ * Returns the length of the ranges' common prefix in bytes. Two successive payloads are nearly equal, so the
+ * loop compares four bytes at a time for speed.
  */
 function commonHead({ base: one, next: other }: Sides<DataView>, pair: Pair, bytesMax: number): number {
   const [start, otherStart] = [pair.base.start, pair.next.start];
@@ -138,7 +140,7 @@ function commonHead({ base: one, next: other }: Sides<DataView>, pair: Pair, byt
   return bytes;
 }
 
-/** The number of equal bytes at the end. */
+/** Returns the length of the ranges' common suffix in bytes. */
 function commonTail({ base: one, next: other }: Sides<DataView>, pair: Pair, bytesMax: number): number {
   const [end, otherEnd] = [pair.base.end, pair.next.end];
   let bytes = 0;
@@ -149,9 +151,11 @@ function commonTail({ base: one, next: other }: Sides<DataView>, pair: Pair, byt
 }
 
 /**
- * Merges neighbouring changes into one splice, because receivers accept only `splicesMax` splices. The
- * changes with the shortest unchanged gaps between them are merged. If there are more than
- * `payloadSplicesMax` changes, a gap is also merged when sending it costs no more than another splice would.
+ * Merges neighbouring changes until at most `splicesMax` splices remain, because receivers accept no more.
+ * The changes that are closest together are merged first.
+ *
+ * As long as more than `payloadSplicesMax` splices remain, two changes are also merged if sending the
+ * unchanged bytes between them costs no more than an extra splice.
  */
 function joinNearest(changes: readonly Pair[], splicesMax: number): readonly Pair[] {
   const gaps = changes.map(({ base }, index) => ({
@@ -178,7 +182,7 @@ function lengthOf({ start, end }: Range): number {
   return end - start;
 }
 
-/** A byte inside a UTF-8 character. */
+/** Whether this is a UTF-8 continuation byte, that is, any byte of a character except the first. */
 function isContinuation(byte: number | undefined): boolean {
   return byte !== undefined && (byte & 0xc0) === 0x80;
 }

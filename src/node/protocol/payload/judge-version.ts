@@ -1,6 +1,6 @@
 /**
- * Judges a received payload in two steps: `judgeCandidate` before the expensive hashing and verification,
- * `judgeVerified` after them.
+ * Decides what to do with a received payload, in two steps. `judgeCandidate` runs the cheap checks, before
+ * the payload is hashed and its signature is verified. `judgeVerified` runs the rest afterwards.
  */
 
 import { fingerprintOfKey, publicKeyRefusal } from '../crypto/keys.ts';
@@ -30,13 +30,16 @@ import { isListed, memberFingerprints } from './member-list.ts';
 import { abortReasonOf, describePayloadRefusal, validatePayload } from './payload.ts';
 import { isLater, isSameTermChain, versionFrom } from './payload-order.ts';
 
-/** The payload this node holds and the leader it follows. While joining, seq is 0 and the hash is empty. */
+/**
+ * This node's current state, against which a received payload is judged: its version and its leader. While
+ * the node is joining, the version has `seq` 0 and an empty hash.
+ */
 export interface Holding extends OurMembership {
   /** The leader's public key as 64 hex digits, or null until this node has received it. */
   readonly leaderKey: string | null;
   /**
-   * The trusted keys with which a payload's chain of leaders may start. If absent, the chain must start with
-   * the founder's key.
+   * The keys that this node trusts to start a payload's chain of leaders. If absent, the chain must start
+   * with the key of the grove's founder.
    */
   readonly pins?: TermsPins;
   readonly version: VersionId;
@@ -50,8 +53,8 @@ export type CandidateVerdict =
   /** This node already holds the payload. */
   | { readonly kind: 'duplicate'; readonly seq: number }
   /**
-   * The caller must hash the payload, check that the hash is not among the refused ones, verify the signature
-   * with `leaderKey`, and then call `judgeVerified`.
+   * The cheap checks have passed. The caller must now hash the payload, check that this hash was not refused
+   * before, verify the signature with `leaderKey`, and then call `judgeVerified`.
    */
   | { readonly kind: 'verify'; readonly seq: number; readonly leaderKey: string }
   | RefusedVerdict;
@@ -60,8 +63,8 @@ interface RefusedVerdict {
   readonly kind: 'refuse';
   readonly reason: AbortReason;
   /**
-   * An explanation for logs and operators. It quotes nothing from the peer except ids and numbers that were
-   * checked.
+   * An explanation for logs and operators. It contains no text from the peer, except ids and numbers that
+   * have been validated.
    */
   readonly detail: string;
 }
@@ -70,7 +73,7 @@ export interface Judged {
   /** The number and hash of the payload. */
   readonly version: VersionId;
   readonly payload: Payload;
-  /** Applying the payload ends this node's membership. */
+  /** True if the payload does not list this node, so that applying it ends the node's membership. */
   readonly revokesUs: boolean;
 }
 
@@ -79,13 +82,14 @@ export type VerifiedVerdict =
   | { readonly kind: 'stale'; readonly seq: number }
   | { readonly kind: 'duplicate'; readonly seq: number }
   /**
-   * The leader signed two payloads under one number. Keep both as evidence; hold the one with the smaller
-   * hash.
+   * The leader has signed two different payloads with the same `seq`. Both are stored as evidence, and the
+   * payload with the smaller hash wins.
    */
   | ({ readonly kind: 'fork'; readonly keep: 'ours' | 'theirs' } & Judged)
   | ({ readonly kind: 'park'; readonly why: 'created_in_future' | 'seq_jump' } & Judged)
   /**
-   * A valid payload for a joining node that does not list the node: it is not invited yet, or was revoked.
+   * This node is joining, and the payload is valid but does not list it as a member. The node has not been
+   * invited yet, or has been revoked.
    */
   | ({ readonly kind: 'not-listed' } & Judged)
   /**
@@ -109,8 +113,8 @@ export function judgeCandidate(holding: Holding, message: VersionMessage): Candi
   const succession = read.value;
   const candidate = versionOf(succession, seq, '');
   const isFirst = holding.version.seq === 0;
-  // Once this node holds a payload from after a recovery, any payload from before that recovery is stale, so
-  // its signature need not be checked.
+  // If this node's payload was published after a recovery with the recovery key, every payload from before
+  // that recovery is stale. There is no need to check its signature.
   // g[impl terms.recovery]
   const isEnded = !isFirst && pinsOfHolding(holding).founder === null && isLater(holding.version, candidate);
   if (isEnded) return { kind: 'stale', seq };
@@ -140,7 +144,10 @@ export function pinsOfHolding({ pins, leaderFingerprint }: Holding): TermsPins {
 }
 
 // g[impl terms.who-may-sign]
-/** What is wrong with the chain of leaders, before its signatures are checked; null when nothing is. */
+/**
+ * Checks that the payload's chain of leaders starts from a key that this node trusts. Signatures are not
+ * checked yet. Returns the problem as text, or null if there is none.
+ */
 function strangerProblem(holding: Holding, { terms }: Succession, leader: Json | undefined): string | null {
   const { founder, recoveryKey } = pinsOfHolding(holding);
   const isJoining = holding.version.seq === 0;
@@ -149,8 +156,9 @@ function strangerProblem(holding: Holding, { terms }: Succession, leader: Json |
     return leader === expected ? null : 'the version names another leader than this node has';
   }
   const [first] = terms;
-  // A node that joins by address does not know the recovery key yet, so it skips this check. It requires
-  // instead (below) that the chain includes the leader whom its operator named.
+  // A chain that began with a recovery is acceptable only if this node knows the recovery key. The exception
+  // is a node that joins by address, which cannot know that key yet. Such a node checks below that the chain
+  // includes the leader that its operator named.
   if (first.recovery !== undefined && (recoveryKey !== null || !isJoining))
     return recoveryKey === null ? 'the leader began with a recovery key that this node does not know' : null;
   const leaders = terms.map(({ leader_key }) => fingerprintOfKey(leader_key));
@@ -163,8 +171,9 @@ function strangerProblem(holding: Holding, { terms }: Succession, leader: Json |
 
 // g[impl payload.leader-key]
 /**
- * Returns the key to verify the payload with. That is the key in the message if it matches the pinned leader,
- * or the stored key if the message has none.
+ * Returns the public key with which to verify the payload. A key that came with the message is used if it
+ * matches the leader's fingerprint, and is refused otherwise. If the message has no key, the stored key is
+ * used.
  */
 function leaderKeyOf(
   { leaderFingerprint, leaderKey }: Holding,
@@ -188,7 +197,7 @@ function leaderKeyOf(
 interface VerifiedCandidate {
   /** The payload as it was parsed, including unknown fields. */
   readonly payload: JsonObject;
-  /** The hash from the payload's digest. */
+  /** The payload's hash, which the caller has computed. */
   readonly hash: string;
   readonly canonicalBytes: number;
   readonly signatureValid: boolean;
@@ -198,8 +207,8 @@ export interface JudgeOptions {
   /** The receiver's wall clock, milliseconds since the epoch. */
   readonly now: number;
   /**
-   * Refuses payloads that are more than five minutes old, and parks those that are dated more than five
-   * minutes ahead. By default the date never matters.
+   * If true, a payload that is more than five minutes old is refused. A payload that is dated more than five
+   * minutes ahead is parked, which means that it waits and is not applied. By default the date is ignored.
    */
   readonly strictTimestampWindow?: boolean;
   /**
@@ -207,7 +216,7 @@ export interface JudgeOptions {
    * held a version of this grove.
    */
   readonly floorSeq?: number;
-  /** The term chain of the version that `floorSeq` names. */
+  /** The term chain (history of leaders) of the version that `floorSeq` refers to. */
   readonly floorTermChain?: string | undefined;
   /** The operator accepts a payload that is older than `floorSeq`. */
   readonly acceptRollback?: boolean;
@@ -218,8 +227,9 @@ export interface JudgeOptions {
 }
 
 /**
- * Decides what to do with a payload whose signature has been checked. The leader applies the same rules as
- * any member, so it adopts a payload that its own key has signed if that is newer than the one it holds.
+ * Decides what to do with a payload whose signature has been checked. The leader follows the same rules as
+ * any member. So if it receives a payload that is signed with its own key and is newer than its current one,
+ * it adopts that payload.
  */
 export function judgeVerified(
   holding: Holding,
@@ -285,8 +295,8 @@ function judgeNewer(holding: Holding, judged: Judged, options: JudgeOptions): Ve
 
 // g[impl message.join-verdict]
 /**
- * Judges the first payload of a joining node: any number is valid if the payload lists the node and is not a
- * rollback.
+ * Judges the first payload that a joining node receives. Any `seq` is accepted, as long as the payload lists
+ * the node and is not older than a version that the node held before.
  */
 function judgeJoin(judged: Judged, options: JudgeOptions): VerifiedVerdict {
   const { floorSeq = 0, floorTermChain, acceptRollback } = options;

@@ -1,12 +1,15 @@
 /**
  * Functions on lists of fingerprints. A payload lists its members in ascending order, and all derived lists
- * keep this order, so that a binary search replaces an index.
+ * keep that order. Lookups can therefore use binary search and need no index.
  */
 import { shortFingerprint } from '../crypto/keys.ts';
 import { memoized } from '../memoized.ts';
 import type { Payload } from '../types.ts';
 
-/** The member list of the previous payload. Most payloads do not change the members and share this list. */
+/**
+ * The list of fingerprints that was computed last. Most payloads do not change the members, so they can all
+ * share this array.
+ */
 let latest: readonly string[] = [];
 
 const fingerprintsOf = memoized((members: Payload['members']) => {
@@ -22,7 +25,7 @@ export function memberFingerprints({ members }: Pick<Payload, 'members'>): reado
   return fingerprintsOf(members);
 }
 
-/** Fingerprints of the members that read every secret. */
+/** Returns the fingerprints of the leader and the standbys. These members can read every secret. */
 export function leaderAndStandbys({
   leader_fp,
   standby = [],
@@ -30,7 +33,10 @@ export function leaderAndStandbys({
   return [leader_fp, ...standby.map((next) => next.leader_fp)];
 }
 
-/** Names a member in a sentence, by its label or else by the beginning of its fingerprint. */
+/**
+ * Returns a member's name for use in a message: its label, or the start of its fingerprint if the payload
+ * does not list it.
+ */
 export function shownMember({ members }: Pick<Payload, 'members'>, fingerprint: string): string {
   return members.find(({ fp }) => fp === fingerprint)?.label ?? shortFingerprint(fingerprint);
 }
@@ -48,7 +54,7 @@ export function missingFrom(before: readonly string[], after: readonly string[])
   return missing;
 }
 
-/** Whether an ascending list of fingerprints holds this one. */
+/** Whether `members`, which must be in ascending order, contains the fingerprint. */
 export function isListed(members: readonly string[], fingerprint: string): boolean {
   let low = 0;
   let high = members.length;

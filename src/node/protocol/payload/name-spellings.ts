@@ -1,9 +1,10 @@
-/** Turns a name as people and programs write it, such as `DB_HOST`, into the name of a param or an app. */
+/** Converts a name as people and programs write it, such as `DB_HOST`, into a name for a param or an app. */
 import { isName } from './names.ts';
 
 /**
- * `DB_HOST`, `db.host` and `db::host` become `db-host`, and `TZ` becomes `env-tz`; `dbHost` is a name
- * already. The result may still be invalid.
+ * Converts a name to Grove's spelling. For example, `DB_HOST`, `db.host` and `db::host` all become `db-host`.
+ * `TZ` is too short for a name and becomes `env-tz`. `dbHost` is already valid and stays as it is. The result
+ * may still be invalid.
  */
 export function paramNameOf(written: string): string {
   if (isName(written) && /[a-z]/.test(written)) return written;
@@ -26,26 +27,26 @@ export function nameInFile(written: string): string {
 }
 
 /**
- * Converts a name that a person has typed, like `nameInFile`. Two kinds of text stay unchanged: one with
- * spaces, which probably comes from a misplaced quote, and one that begins with `member.`, which refers to
- * the member's label.
+ * Like `nameInFile`, for a name that a person has typed. Two kinds of text are left unchanged. A text with
+ * spaces probably comes from a misplaced quote, and a text that begins with `member.` refers to the member's
+ * label.
  */
 export function typedName(typed: string): string {
   return /\s|^member\./.test(typed) ? typed : nameInFile(typed);
 }
 
 /**
- * Like `typedName`, for a name that may be an app's. A name that is too short does not get the prefix `env-`,
- * which is meant for variables.
+ * Like `typedName`, but never adds the prefix `env-` to a name that is too short. Use it where the name may
+ * belong to an app, because that prefix is meant for environment variables.
  */
 export function unprefixedName(typed: string): string {
   return typed.length > 2 ? typedName(typed) : typed;
 }
 
 /**
- * Returns the param names that a program asks for, each with its alternative spelling. For example, `apply`
- * turns `PORT` in a .env file into `port`, so `PORT` matches both `PORT` and `port`. Likewise `maxItems` also
- * matches `max-items`.
+ * Takes the param names that a program asks for, and returns them together with their alternative spellings.
+ * For example, `apply` turns `PORT` in a .env file into `port`, so a program that asks for `PORT` should find
+ * both `PORT` and `port`. Likewise, `maxItems` also finds `max-items`.
  */
 export function spellingsOfNames(names: readonly string[]): readonly string[] {
   const other = (name: string) =>

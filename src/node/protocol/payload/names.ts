@@ -1,13 +1,13 @@
 /**
  * The rules for the names of params and apps, and for the labels of members. The leader and all members must
- * agree on every result, so the character classes are written out. The runtime's Unicode tables differ
- * between its releases.
+ * agree on what is valid. So the character classes are written out here, instead of using the runtime's
+ * Unicode tables, which differ between its releases.
  */
 import { labelCharactersMax } from '../limits.ts';
 
 const namePattern = /^[a-zA-Z][a-zA-Z0-9-]{1,61}[a-zA-Z0-9]$/;
 
-/** The rule for valid names in words. Error messages about an invalid name end with it. */
+/** Describes a valid name in words. This text is appended to error messages about an invalid name. */
 export const nameRule =
   '3 to 63 letters, digits and hyphens, beginning with a letter and not ending with a hyphen';
 
@@ -20,8 +20,8 @@ export function isName(text: unknown): boolean {
 }
 
 /**
- * The name that an app param follows to get the label of its member. No param can have this name, because of
- * the dot.
+ * A pseudo-param whose value is the member's own label. An app param can follow it like a real param. The dot
+ * ensures that no real param has this name.
  */
 export const memberLabelName = 'member.label';
 
@@ -30,16 +30,16 @@ export function isFollowable(name: string): boolean {
 }
 
 /**
- * Control characters, soft hyphen, zero-width characters, line and paragraph separators, bidirectional
- * controls, interlinear marks, tags, lone surrogates: anything that lets two labels look alike or one look
- * like terminal output.
+ * Matches the characters that could make two different labels look alike, or make a label look like terminal
+ * output. These are control characters, the soft hyphen, zero-width characters, line and paragraph
+ * separators, bidirectional controls, interlinear marks, tags and lone surrogates.
  */
 export const invisibleCharacters =
   // biome-ignore lint/suspicious/noControlCharactersInRegex: refusing them is the point
   /[\u{0}-\u{1f}\u{7f}-\u{9f}\u{ad}\u{61c}\u{180e}\u{200b}-\u{200f}\u{2028}-\u{202e}\u{2060}-\u{206f}\u{d800}-\u{dfff}\u{feff}\u{fff9}-\u{fffb}\u{e0000}-\u{e007f}]/u;
 
 // g[impl payload.labels]
-/** What is wrong with a member's label, for a person; null when nothing is. */
+/** Returns a message that says what is wrong with a member's label, or null if the label is valid. */
 export function labelProblem(label: string): string | null {
   // Check the number of code units first, so that a huge text is never split into characters.
   if (label.length > labelCharactersMax * 2 || [...label].length > labelCharactersMax) {

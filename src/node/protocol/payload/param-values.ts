@@ -9,8 +9,8 @@ import { readSignedApp } from './signed-app.ts';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: refusing them is the point
 const breaksText = /[\u{0}-\u{8}\u{b}-\u{1f}\u{7f}-\u{9f}]/u;
 /**
- * Accepts only addresses on which mail programs agree: one `@`, a domain of dotted labels, and nothing that
- * needs quoting.
+ * Matches only the email addresses that all mail programs read in the same way: one `@`, a domain of
+ * dot-separated labels, and nothing that needs quoting.
  */
 const emailPattern =
   /^[A-Za-z0-9.!#$%&'*+/=?^_`{|}~-]{1,64}@[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?(?:\.[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?)*$/;
@@ -18,8 +18,9 @@ const emailCharactersMax = 254;
 
 // g[impl param.plain-value]
 /**
- * Normalises a value before it is stored: CRLF becomes LF, and a one-line kind drops a single trailing line
- * end. A signed app loses the blank lines after its signature. All other characters stay, including blanks.
+ * Normalises a value before it is stored. CRLF becomes LF. If the kind is not `multiline`, a value of one
+ * line loses its trailing newline. A signed app loses the blank lines after its signature. Everything else is
+ * kept, including spaces.
  */
 export function plainValue(kind: string, value: string): string {
   if (!value.includes('\n')) return value;
@@ -30,8 +31,8 @@ export function plainValue(kind: string, value: string): string {
 }
 
 /**
- * Guesses the kind of a new param whose operator named none: `app` for a signed definition, `multiline` for a
- * value that does not fit on one line, and otherwise `text`.
+ * Guesses the kind of a new param when the operator did not give one. The guess is `app` for a signed
+ * definition, `multiline` for a value that does not fit on one line, and `text` otherwise.
  */
 export function kindOfValue(value: string): ParamKind {
   if (readSignedApp(plainValue('app', value)).ok) return 'app';
@@ -42,8 +43,8 @@ export function kindOfValue(value: string): ParamKind {
 export const sourceAdvice = '. A signed app carries a large or binary file as a `source` in `render`';
 
 /**
- * Says why `value` does not fit this kind of param, as the end of a sentence, or returns null if it fits. The
- * text never quotes the value.
+ * Returns why `value` is not valid for this kind of param, or null if it is valid. The text is the end of a
+ * sentence, such as "is longer than…", and never quotes the value.
  */
 export function paramValueProblem(kind: ParamKind, value: string): string | null {
   if (exceedsBytes(value, paramValueBytesMax))
@@ -74,7 +75,10 @@ function multilineProblem(value: string): string | null {
     : null;
 }
 
-/** The empty value is valid too, because it exempts a group or a member from an app. */
+/**
+ * Checks the value of a param of the kind `app`. It must be a signed definition or empty. An empty value
+ * exempts a group or a member from the app.
+ */
 function signedAppProblem(value: string): string | null {
   const read = readSignedApp(value);
   return value === '' || read.ok

@@ -1,4 +1,6 @@
-/** Computes the differences between two payloads, for events, history, trust and apps. */
+/**
+ * Computes the differences between two payloads. The result is used for events, the history, trust and apps.
+ */
 import { diffLevels } from '../levels/diff-levels.ts';
 import { usesLevels } from '../levels/places.ts';
 import { secretsOf } from '../secrets/secrets.ts';
@@ -25,7 +27,7 @@ export interface PayloadDiff {
   /** New params and those whose value or kind changed. */
   readonly paramsSet: readonly ParamSet[];
   readonly paramsUnset: readonly ParamUnset[];
-  /** The secrets that were given a new value. Secrets that were only sealed again are not listed. */
+  /** The secrets that were given a new value. A secret that was only re-encrypted is not listed. */
   readonly secretsSet: readonly Secret[];
   readonly secretsUnset: readonly Secret[];
   /**
@@ -41,8 +43,8 @@ export interface PayloadDiff {
  * list of the result is in ascending order.
  */
 export function diffPayloads(previous: Payload | null, next: Payload): PayloadDiff {
-  // If the members did not change, a payload that was drafted on this node or received as a patch reuses the
-  // previous payload's array. Comparing references then saves comparing every member.
+  // A payload that was drafted on this node, or received as a patch, reuses the previous payload's `members`
+  // array if the members did not change. In that case, comparing the references saves comparing every member.
   const hasSameMembers = previous?.members === next.members;
   return {
     ...(hasSameMembers ? sameMembers : diffMembers(previous?.members ?? [], next.members)),

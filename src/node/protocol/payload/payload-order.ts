@@ -1,13 +1,18 @@
 /**
- * The order of payloads, which is used wherever two versions are compared. It is total and does not depend on
- * the order of arrival, so all nodes end with the same payload.
+ * Defines which of two payloads is later. All code that compares versions uses this order. The order is total
+ * and does not depend on which payload arrived first, so all nodes end up with the same payload.
  *
- * The history of leaders takes precedence over the version number. The **term chain** of a payload writes
- * that history as text: how the chain began, one part for each change of leader, and the current **issue**, a
- * counter that the leader raises to withdraw the grants of its standbys. For example,
- * `3.<fingerprint>/1.2.<fingerprint>/4` means recovery 3, a takeover by the standby with rank 2 whose grant
- * had issue 1, and a current issue of 4. The founder's payloads have no term chain until it withdraws a
- * grant.
+ * Payloads are compared first by their history of leaders, and only then by their version number. That
+ * history is written as a text, the **term chain**. It says how the chain began, has one part for each change
+ * of leader, and ends with the current **issue**. The issue is a counter that the leader raises to withdraw
+ * the grants of its standbys.
+ *
+ * For example, `3.<fingerprint>/1.2.<fingerprint>/4` has three parts:
+ * - The chain began with recovery number 3.
+ * - The standby with rank 2 took over, using a grant of issue 1.
+ * - The current issue is 4.
+ *
+ * The payloads of the grove's founder have no term chain until the founder withdraws a grant.
  */
 import { assert } from '../assert.ts';
 import { integerMax, termsMax } from '../limits.ts';
@@ -23,35 +28,39 @@ export interface TermChainStep {
 }
 
 export interface TermChain {
-  /** Null when the founder began the chain. */
+  /** The recovery that began the chain, or null if the grove's founder began it. */
   readonly recovery: { readonly number: number; readonly fingerprint: string } | null;
   /** The chain's steps, at least one. Every step except the last names its successor. */
   readonly steps: readonly TermChainStep[];
 }
 
 /**
- * Builds a version's id. A null `termChain`, as a database column has it, means that there is none. The hash
- * may be left out if the id is only passed to `isLater`.
+ * Builds a version's id. `termChain` may be null, as it is in a database column, which means that the version
+ * has no term chain. The hash may be left out if the id is only passed to `isLater`.
  */
 export function versionFrom(termChain: string | null | undefined, seq: number, hash = ''): VersionId {
   return termChain == null ? { seq, hash } : { seq, hash, termChain };
 }
 
 /**
- * Whether `left` has a later term, or the same term and a higher number. False for both payloads of a fork.
+ * Whether `left` has a later term chain than `right`, or the same chain and a higher `seq`. For the two
+ * payloads of a fork, the result is false in both directions.
  */
 export function isLater(left: VersionId, right: VersionId): boolean {
   const byTerms = left.termChain === right.termChain ? 0 : compareTermChains(left.termChain, right.termChain);
   return byTerms === 0 ? left.seq > right.seq : byTerms > 0;
 }
 
-/** Whether two versions belong to the same terms, whatever their numbers are. */
+/** Whether two versions have the same history of leaders. Their version numbers are ignored. */
 export function isSameTermChain(left: VersionId, right: VersionId): boolean {
   return left.termChain === right.termChain || compareTermChains(left.termChain, right.termChain) === 0;
 }
 
 // g[impl terms.order]
-/** Positive when `left` has the later terms, negative when `right` has, zero for the same terms. */
+/**
+ * Compares two term chains. The result is positive if `left` is later, negative if `right` is later, and zero
+ * if they are equal.
+ */
 export function compareTermChains(left: string | undefined, right: string | undefined): number {
   const one = parseTermChain(left);
   const other = parseTermChain(right);
@@ -62,8 +71,8 @@ export function compareTermChains(left: string | undefined, right: string | unde
   if (byBeginner !== 0) return byBeginner;
   for (const [index, step] of one.steps.entries()) {
     const against = other.steps[index];
-    // Only a chain's last step has no successor. All earlier steps were equal and had one, so the other chain
-    // must have this step too.
+    // `other` cannot run out of steps before `one`. The previous step was equal in both chains and named a
+    // successor, and a step with a successor is never the last.
     assert(against !== undefined, 'a chain goes on as long as there are successors');
     const decided = compareSteps(step, against);
     if (decided !== 0) return decided;
@@ -86,7 +95,9 @@ function smallerWins(one = '', other = ''): number {
 
 const foundersTermChain: TermChain = { recovery: null, steps: [{ issue: 1, successor: null }] };
 
-/** The term chain as text; undefined for a grove without changes of leaders. */
+/**
+ * Writes a term chain as text. Returns undefined if the founder still leads and has never withdrawn a grant.
+ */
 export function formatTermChain({ recovery, steps }: TermChain): string | undefined {
   if (recovery === null && steps.length === 1 && steps[0]?.issue === 1) return undefined;
   const head = recovery === null ? '' : `${recovery.number}.${recovery.fingerprint}`;
@@ -101,8 +112,8 @@ const headPattern = new RegExp(`^(?:(${numberPattern})\\.([0-9a-f]{64}))?$`);
 const stepPattern = new RegExp(`^(${numberPattern})\\.(${numberPattern})\\.([0-9a-f]{64})$`);
 const lastPattern = new RegExp(`^${numberPattern}$`);
 /**
- * The longest term chain. Its start and each of its terms take a fingerprint, and numbers with their
- * separators.
+ * The maximum length of a term chain as text. The start of the chain and each term need room for one
+ * fingerprint, plus their numbers and separators.
  */
 export const termChainCharactersMax = 64 + 18 + termsMax * (64 + 2 * 17 + 1);
 

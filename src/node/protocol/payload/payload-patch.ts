@@ -1,6 +1,7 @@
 /**
- * Reads a payload that was sent as a patch of an earlier one. A change of one param then fits one datagram,
- * whatever the number of members. Offsets count bytes of the canonical form.
+ * Reads a payload that was sent as a patch against an earlier payload, the base. With patches, a change of
+ * one param fits in one datagram, however many members the grove has. Offsets are byte positions in the
+ * canonical JSON.
  */
 import { joinCanonical } from '../crypto/signing.ts';
 import { joinBytes, utf8Bytes, utf8Length } from '../encoding/bytes.ts';
@@ -38,9 +39,9 @@ export function applySplices(
 type Base = { readonly canonical: Uint8Array; readonly payload: JsonObject };
 
 /**
- * Parses the payload in the patched bytes. Fields and list entries that no splice touches are the same
- * objects as in the base, so that results cached for them stay valid. Returns null if a changed part is not
- * canonical.
+ * Parses the bytes that result from applying the splices. Fields and list entries that no splice touches are
+ * not parsed again. The base's objects are reused for them, so that results cached for those objects stay
+ * valid. Returns null if a changed part is not canonical JSON.
  */
 export function patchedPayload(
   base: Base,
@@ -116,7 +117,10 @@ function patchedList(
   return runStart === null && next === splices.length ? entries : undefined;
 }
 
-/** Name and value of one field, read as an object of its own. */
+/**
+ * Parses the text of one JSON field (`"name":value`), and returns its name and value. Returns null if the
+ * text is not exactly one canonical field.
+ */
 function readField(text: Uint8Array, limits: PayloadLimits): readonly [string, Json] | null {
   const object = readCanonicalFields(text, limits) ?? {};
   const names = Object.keys(object);
@@ -124,7 +128,7 @@ function readField(text: Uint8Array, limits: PayloadLimits): readonly [string, J
   return name === undefined ? null : [name, object[name] ?? null];
 }
 
-/** Reads the splices of a patch message; null when their form is wrong. */
+/** Reads the splices of a patch message. Returns null if they are malformed or too many. */
 export function readSplices(value: unknown, splicesMax = payloadSplicesMax): readonly Splice[] | null {
   if (!Array.isArray(value) || value.length > splicesMax) return null;
   return value.every(isSplice) ? value : null;
@@ -140,13 +144,16 @@ interface Field extends Range {
   readonly name: string;
 }
 
-/** Caches the field positions of patched payloads, because each is the base of the next patch. */
+/**
+ * Caches the byte range of each field in a patched payload, because that payload will be the base of the next
+ * patch.
+ */
 const knownFields = new WeakMap<Uint8Array, readonly Field[]>();
 
 function fieldsOf({ canonical, payload }: Base): readonly Field[] {
   const known = knownFields.get(canonical);
   if (known !== undefined) return known;
-  // The canonical form sorts fields by name, so the sorted names match the ranges.
+  // Canonical JSON sorts fields by name, so the sorted names are in the same order as the byte ranges.
   const names = Object.keys(payload).sort();
   const ranges = entriesOf(canonical, { start: 0, end: canonical.length });
   const fields = ranges.map((range, index) => ({ ...range, name: names[index] ?? '' }));

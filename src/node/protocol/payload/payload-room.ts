@@ -1,7 +1,9 @@
 /**
- * Calculates how much of its size limit a payload uses. Members, their wrapped keys and params all count
- * towards it. The leader cannot wrap a key for a member until it learns the member's public key, but the
- * space is counted from the start, so that the wrapped key is sure to fit later.
+ * Calculates how much of its size limit a payload uses. Members, params and the keys of secrets that are
+ * wrapped for members all count towards the limit.
+ *
+ * The leader cannot wrap a key for a member until it learns the member's public key. The space for that key
+ * is counted from the start anyway, so that the key is sure to fit later.
  */
 
 import { isFingerprint } from '../encoding/ids.ts';
@@ -19,39 +21,45 @@ import type { Json, Payload, Value } from '../types.ts';
 import { leaderAndStandbys } from './member-list.ts';
 import { toJson } from './payload.ts';
 
-/** By how much a wrapped key in quotes is longer than the `null` that stands in its place. */
+/** The bytes that a payload grows by when a member's wrapped grove key replaces its placeholder `null`. */
 const keyBytes = wrappedKeyCharacters + '""'.length - 'null'.length;
 /** The bytes that one reader adds to a secret that has its own key, including the comma. */
 const readerBytes = '{"fp":"","key":""},'.length + 64 + wrappedKeyCharacters;
 const readerValues = 3;
 /**
- * The JSON values of a `version` line beside its payload: the line's own object, its type, the signature and
- * the leader's key.
+ * The number of JSON values in a `version` message besides the payload. They are the message object itself,
+ * its type, the signature and the leader's key.
  */
 const envelopeValues = 4;
 const warnedShare = 4 / 5;
-/** The bytes to reserve for the grant of a next leader, the first term and the recovery key. */
+/**
+ * The bytes to reserve for each future leader. They cover its grant, the first entry of `terms` and the
+ * recovery key.
+ */
 const grantBytes = 512;
-/** The least room to reserve for a trial. It is enough for the recipe that upgrades Grove. */
+/**
+ * The minimum number of bytes to reserve for a trial. It is enough to try the app that upgrades Grove itself.
+ */
 const trialBytesMin = 16_384;
 /**
- * The low-space warning starts while this share of the capacity is still free on top of `reserveBytes`. The
- * margin ensures that one batch of new members cannot use up the reserve before the warning has appeared.
+ * A safety margin for the low-space warning, as a share of the capacity. The warning starts when the free
+ * space falls to `reserveBytes` plus this margin. Without the margin, one batch of new members could use up
+ * the reserve before any warning appeared.
  */
 const noticeShare = 1 / 20;
 
-/** The room in a payload, as `/grove/status` reports it. */
+/** How much space is used and left in a payload, as `/grove/status` reports it. */
 export interface Room {
-  /** Includes the wrapped keys that members do not have yet. */
+  /** The payload's size, including the space for wrapped keys that members have not been given yet. */
   readonly bytes_used: number;
   readonly bytes_max: number;
   readonly bytes_left: number;
-  /** How many more members fit, if each takes what the present ones take on average. */
+  /** How many more members fit, assuming that each needs as much space as an average current member. */
   readonly members_left: number;
   readonly params_left: number;
   /**
-   * Four fifths of the bytes, of the members or of the params are used, or little more than `reserveBytes` is
-   * left.
+   * True if four fifths of the allowed bytes, members or params are used. Also true if little more than the
+   * recommended reserve (`reserveBytes`) is left.
    */
   readonly is_low: boolean;
 }
@@ -59,11 +67,11 @@ export interface Room {
 export interface RoomUse extends Room {
   /** The bytes that one more member takes, on average. */
   readonly bytes_per_member: number;
-  /** The room needed for a new standby, a hand-over and a trial of an app together. */
+  /** The bytes that are needed to add a standby, hand the grove over and try an app, all together. */
   readonly bytes_to_keep_free: number;
   /** The parts of the payload, largest first. They add up to `bytes_used`. */
   readonly parts: readonly RoomPart[];
-  /** The ten params that take most, each with its values on all levels. */
+  /** The ten params that take up the most space, counting their values on all levels. */
   readonly largest_params: readonly RoomPart[];
 }
 
@@ -100,8 +108,8 @@ export function roomOf(payload: Payload): Room {
 }
 
 /**
- * Whether the room is low in a way that a higher capacity would fix. The limits on members and params do not
- * grow with the capacity.
+ * Whether the payload is running out of bytes or JSON values, which a higher capacity would fix. The limits
+ * on members and params are ignored here, because they do not grow with the capacity.
  */
 export const isShortOfBytes = memoized((payload: Payload): boolean => {
   const { payloadBytesLeaderMax: bytesMax, jsonValuesMax } = limitsOf(payload.capacity?.bytes);
@@ -113,10 +121,10 @@ export const isShortOfBytes = memoized((payload: Payload): boolean => {
 });
 
 /**
- * Estimates how much one more member adds to the payload, as the average over the present members. It counts
- * the entry in the member list, the wrapped grove key, group memberships, wrapped keys of other secrets, and
- * values that are set for that member alone. The leader is not typical and is left out, as are the keys that
- * standbys have to every secret.
+ * Estimates how much one more member would add to the payload, by averaging over the current members. For
+ * each member it counts the entry in the member list, the wrapped keys, the group memberships, and the values
+ * that are set for that member alone. The leader is left out because it is not typical. So are the extra keys
+ * that standbys hold for every secret.
  */
 export function sizeOfMember(payload: Payload): JsonSize {
   const { members, groups = [], values = [], leader_fp } = payload;
@@ -142,8 +150,8 @@ export function sizeOfMember(payload: Payload): JsonSize {
 }
 
 /**
- * Returns the room needed for a new standby, a hand-over and a trial of the largest app. Each next leader
- * needs a wrapped key for every secret that has a key of its own.
+ * Returns the bytes to keep free for adding a standby, handing the grove over and trying the largest app. The
+ * standby and the new leader each need a wrapped key for every secret that has its own key.
  */
 export function reserveBytes(payload: Payload): number {
   const keyed = allSecrets(payload).filter((secret) => secret.for !== undefined);
@@ -159,14 +167,17 @@ export function countedBytes(payload: Payload): number {
 }
 
 // g[impl payload.keys-counted]
-/** The bytes that the missing wrapped keys of members will take. */
+/** Returns the bytes that will be added when the leader wraps the keys that members are still waiting for. */
 export function reservedBytes(payload: Pick<Payload, 'secrets'> | Payload): number {
   const groveKeys = groveKeyOf(payload)?.keys.filter((key) => key === null).length ?? 0;
   return groveKeys * keyBytes + ('members' in payload ? awaitedKeys(payload).length * readerBytes : 0);
 }
 
 // g[impl levels.readable-by-releases]
-/** The JSON values of the payload's `version` line, with those that the missing wrapped keys will add. */
+/**
+ * Counts the JSON values in the `version` message that carries this payload. The count includes the wrapped
+ * keys that members are still waiting for.
+ */
 export function countedValues(payload: Payload, json: Json = toJson(payload)): number {
   return (
     envelopeValues +
@@ -178,9 +189,11 @@ export function countedValues(payload: Payload, json: Json = toJson(payload)): n
 
 // g[impl payload.keys-wait]
 /**
- * Leaves some newly wrapped grove keys out of `next`, enough to save `excessBytes`. An earlier release did
- * not reserve space for these keys, so a grove that it filled may have no room for them. That must not block
- * the unrelated change that is being published. The leader and the standbys always get their keys.
+ * Makes `next` smaller by `excessBytes`, by leaving out some of the grove keys that were newly wrapped for
+ * members. The leader and the standbys always keep their keys.
+ *
+ * An earlier release did not reserve space for these keys, so a grove that filled up under that release may
+ * have no room for them. The lack of room must not block the unrelated change that is being published.
  */
 export function withoutExcessKeys(current: Payload, next: Payload, excessBytes: number): Payload {
   const [before, after] = [groveKeyOf(current), groveKeyOf(next)];

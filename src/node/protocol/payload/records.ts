@@ -12,8 +12,8 @@ export const recordDepthMax = 8;
 const jsonToken = /"(?:[^"\\]|\\.)*"?|-?\d[\d.eE+-]*|[[\]{}]/g;
 
 /**
- * Parses a line as a record, or returns null if it is not one. A number that JavaScript would change, such as
- * `1.10`, comes back as the text that was written.
+ * Parses a line as a record, or returns null if the line is not a record. A number that would not survive
+ * parsing unchanged, such as `1.10`, is returned as a string with its original spelling.
  */
 export function readRecord(line: string): ListRecord | null {
   if (!looksLikeRecord(line)) return null;
@@ -42,7 +42,7 @@ export function isExactNumber(text: string): boolean {
   return Number.isFinite(Number(text)) && String(Number(text)) === text;
 }
 
-/** The texts and numbers in a record, at any depth. */
+/** Returns all strings and numbers in a record as strings, however deeply they are nested. */
 export function textsInRecord(value: Json): readonly string[] {
   if (value === null || typeof value === 'boolean') return [];
   return typeof value === 'object' ? Object.values(value).flatMap(textsInRecord) : [String(value)];

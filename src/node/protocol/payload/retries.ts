@@ -1,16 +1,17 @@
 /**
- * The leader's requests to members: retry a change that failed or was undone, restart a working app, or
- * resume an app that is on hold.
+ * The requests that the leader can make to members: retry a change that failed or was undone, restart a
+ * working app, or resume an app that is on hold.
  *
- * A request has to be signed, reach a member that is off for a month, and survive a change of leader.
- * Payloads already do all of that, so a request is published as a version and stays in the later versions. It
- * can only name an app, a level or a param, and so cannot carry a value or a command.
+ * A request must be signed, must reach a member that is off for a month, and must survive a change of leader.
+ * Payloads already do all of that, so a request is published in a version and stays in the later versions. A
+ * request can only name an app, a level or a param. It cannot carry a value or a command.
  *
- * In the signed JSON the requests are nested inside the object `after`, in separate lists for retries,
- * restarts and resumes. A payload that has no real `after` gets the dummy version `noBase` there.
+ * In the signed JSON the requests are nested inside the field `after`, in separate lists for retries,
+ * restarts and resumes. That field normally names a version. If the payload has no `after` of its own, the
+ * dummy version `noBase` is used to hold the requests.
  *
- * What must always hold: only this file knows where the requests are in the JSON. The typed view has the
- * field `retries`, and its `after` names only a version.
+ * What must always hold: only this file knows where the requests are in the JSON. In the typed view of a
+ * payload, they are in the field `retries`, and `after` only names a version.
  */
 
 import { sha256Hex } from '../crypto/hash.ts';
@@ -23,13 +24,15 @@ import { integerMax } from '../limits.ts';
 import type { Json, JsonObject, Payload, Retry, RetryScope, Succession, VersionId } from '../types.ts';
 import { isName, labelProblem } from './names.ts';
 
-/** Requests of each kind in one payload. Beyond this number the oldest request is dropped. */
+/** The maximum number of requests of each kind in one payload. When there are more, the oldest is dropped. */
 export const retriesMax = 64;
 
 /**
- * Requests are nested in the field `after`, so a payload that has no real `after` gets this dummy version
- * there. It is harmless: unless the leader has raised `issue`, `after` serves only as an upper bound on a
- * version number, and this number is the highest possible.
+ * Requests are nested in the payload's field `after`, which normally names a version. If the payload has no
+ * `after` of its own, this dummy version is used to hold them.
+ *
+ * The dummy is harmless. Unless the leader has raised `issue`, `after` is used only as an upper bound for a
+ * version number, and the dummy's `seq` is the highest possible.
  */
 const noBase: VersionId = { hash: '0'.repeat(64), seq: integerMax };
 /**
@@ -37,12 +40,12 @@ const noBase: VersionId = { hash: '0'.repeat(64), seq: integerMax };
  * (`returns.ts`).
  */
 const noBaseWithReturns: VersionId = { ...noBase, hash: 'f'.repeat(64) };
-/** The placeholder that the signed form has instead of `noBase` when the payload has requests to resume. */
+/** The dummy version that replaces `noBase` in the signed JSON when the payload has requests to resume. */
 const noBaseWithResumes: VersionId = { ...noBase, hash: 'e'.repeat(64) };
 
 /**
- * Fields that are nested inside `after` in the signed JSON, but have nothing to do with the version that
- * `after` identifies.
+ * The fields that are nested inside `after` in the signed JSON, although they are unrelated to the version
+ * that `after` names.
  */
 const guestFields = ['retries', 'restarts', 'resumes', 'displaced', 'returns'];
 
@@ -83,8 +86,9 @@ export function afterWithRetries(
 }
 
 /**
- * Strips the field `after` down to the version that it identifies, by removing the requests, the displaced
- * trial and the rollback marks. If that version is only a dummy, the result has no `after`.
+ * The reverse of `afterWithRetries`. Removes the requests, the displaced trial and the rollback marks from
+ * the field `after`, which leaves only the id of a version. If that version is a dummy, the result has no
+ * `after` at all.
  */
 export function afterWithoutRetries(after: VersionId): Pick<Succession, 'after'> {
   if (!('retries' in after || 'resumes' in after || 'returns' in after)) return { after };
@@ -95,8 +99,8 @@ export function afterWithoutRetries(after: VersionId): Pick<Succession, 'after'>
 
 // g[impl retry.field]
 /**
- * Reads a payload's requests, or returns undefined if it has none. Returns null if this program cannot read
- * one of the lists, and the payload then requests nothing.
+ * Reads a payload's requests. Returns undefined if the payload has none. Returns null if this release cannot
+ * read one of the lists, in which case all requests in the payload are ignored.
  */
 export function readRetries({ after }: JsonObject): readonly Retry[] | null | undefined {
   if (!isObject(after) || (after.retries === undefined && after.resumes === undefined)) return undefined;
@@ -150,7 +154,7 @@ function isRetry(entry: Json): entry is Retry {
 // g[impl retry.kept]
 /**
  * Adds a retry, restart or resume request to the payload. Earlier requests of the same kind are dropped if
- * the new one's scope includes theirs.
+ * the new request covers them. For example, a retry of all apps replaces a retry of one app.
  */
 export function withRetry(payload: Payload, retry: Retry): Payload {
   const others = (payload.retries ?? []).filter((earlier) => !covers(retry, earlier));
@@ -177,7 +181,7 @@ export function clockKey(fingerprint: string): string {
   return fingerprint.slice(0, 12);
 }
 
-/** When a request was published, by the clock of this member. */
+/** Returns the time at which a request was published, converted to the given member's clock. */
 export function askedAtMs({ at, clocks }: Retry, fingerprint: string): number {
   return (parseTimestamp(at) ?? 0) + (clocks?.[clockKey(fingerprint)] ?? 0) * 1_000;
 }
@@ -190,15 +194,18 @@ export function retryOf({ retries, seq, created_at }: Payload): Retry | undefine
   return retries?.find((retry) => retry.seq === seq && retry.at === created_at);
 }
 
-/** Returns a request's id. It includes the date, because a restored leader may use a version number twice. */
+/**
+ * Returns a request's id. The id includes the date, because a leader that was restored from a backup may use
+ * a version number twice.
+ */
 export function retryId({ seq, at }: Retry): string {
   return `${seq} ${at}`;
 }
 
 // g[impl retry.scope]
 /**
- * Returns a function that tells whether a request is meant for a member. A request for a param is meant for
- * the members that get its value from the level `on`.
+ * Returns a function that tells whether a request applies to a member. If the request names a param, it
+ * applies to the members that get their value of that param from the level `on`.
  */
 export function askedBy({ on, param }: RetryScope, payload: Payload): (fingerprint: string) => boolean {
   if (param === undefined) {
@@ -212,7 +219,10 @@ export function askedBy({ on, param }: RetryScope, payload: Payload): (fingerpri
   };
 }
 
-/** Describes a request in words that follow "retry", such as `shop on clinic-7` or `all apps on north`. */
+/**
+ * Describes the scope of a request, for use after the word "retry". Examples are `shop on clinic-7` and `all
+ * apps on north`.
+ */
 export function describeRetry({ app, on, param }: RetryScope, { members }: Pick<Payload, 'members'>): string {
   const what = param === undefined ? (app ?? 'all apps') : `the value of ${param}`;
   return on === undefined ? what : `${what} on ${members.find(({ fp }) => fp === on)?.label ?? on}`;

@@ -1,7 +1,8 @@
 /**
- * When an operator rolls an app back to an earlier release, the payload records that in a **return mark**. A
- * member that skipped a release cannot tell by itself that the release it receives is older than its data. In
- * the signed JSON the marks are nested inside `after`, like the requests of `retries.ts`.
+ * When an operator rolls an app back to an earlier release, the payload records this in a **rollback mark**
+ * (`ReturnMark`). A member that skipped a release needs the mark, because it cannot tell by itself that the
+ * release it now receives is older than its data. In the signed JSON the marks are nested inside `after`,
+ * like the requests of `retries.ts`.
  */
 import { isObject } from '../encoding/strict-json.ts';
 import { appValues, definitionIn } from '../levels/assigned-apps.ts';
@@ -35,8 +36,8 @@ function isMark(entry: Json): entry is ReturnMark {
 }
 
 /**
- * Adds rollback marks to the payload, and drops each mark whose target release is no longer assigned on any
- * level. Levels that roll back to the same release share one mark.
+ * Adds rollback marks to the payload. A mark is dropped once no level uses the release that it rolled back
+ * to. If several levels roll back to the same release, they share one mark.
  */
 export function withReturns(payload: Payload, added: readonly ReturnMark[] = []): Payload {
   if (payload.returns === undefined && added.length === 0) return payload;

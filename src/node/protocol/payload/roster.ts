@@ -1,12 +1,15 @@
 /**
- * The roster is a short, separately signed summary of a payload: its version number, its chain of leaders,
- * its capacity and the fingerprints of its members.
+ * The roster is a short summary of a payload, which the leader signs separately. It has the version number,
+ * the chain of leaders, the capacity and the fingerprints of the members.
  *
  * A payload's signature can be checked only once the whole payload is in memory. To protect its memory, a
- * node therefore accepts a long message only from a member, and only up to the capacity that it knows. But a
- * site that was off may have missed a raise of the capacity, and the only peer that it can reach may be one
- * that it does not know as a member: a new hub, or a standby that a thief with the leader's key has removed.
- * So the sender first sends the roster, which fits within the default limit.
+ * node therefore accepts a long message only from a known member, and only up to the capacity that the node
+ * knows.
+ *
+ * That is a problem for a site that was off while the capacity was raised. The site may also not know the
+ * only peer that it can reach. That peer could be a new hub, or a standby that was removed by a thief with
+ * the leader's key. So before it sends a long payload, the peer sends the roster, which fits within the
+ * default limit.
  *
  * What must always hold: a roster only allows its sender to send a longer message. The payload in that
  * message is judged like any other.
@@ -60,9 +63,10 @@ export function readRoster({ roster, signature, leader_key }: JsonObject): Roste
 
 // g[impl capacity.roster]
 /**
- * Verifies a roster, and returns the capacity that it states, or undefined if the roster cannot be trusted. A
- * rightful leader must have signed it. The sender must also be a member, either in `current` or in the roster
- * itself if that is newer than `current`.
+ * Verifies a roster from the peer `fingerprint`, and returns the capacity that the roster states. Returns
+ * undefined unless both of these hold:
+ * - A legitimate leader has signed the roster.
+ * - The peer is a member. Either `current` lists it, or the roster lists it and is newer than `current`.
  */
 export function provenCapacity(
   { roster, signature, leader_key }: RosterMessage,
@@ -74,8 +78,8 @@ export function provenCapacity(
   const succession = readSuccession(roster);
   if (grove_id !== current.grove_id || !isCapacity(capacity) || !isCount(seq) || !succession.ok)
     return undefined;
-  // If `current` is from after a recovery, a roster whose chain of leaders does not begin with the recovery
-  // key never counts as newer.
+  // If `current` was published after a recovery, a roster counts as newer only if its chain of leaders also
+  // began with the recovery key.
   const isAhead = isLater(versionOf(succession.value, seq, ''), versionOf(current, current.seq, ''));
   const isNewMember = isAhead && Array.isArray(members) && members.includes(fingerprint);
   if (!isNewMember && !isListed(memberFingerprints(current), fingerprint)) return undefined;

@@ -1,9 +1,9 @@
 /**
- * The value of a param of the kind `app`: the text of a definition, followed by an OpenSSH signature of that
- * text.
+ * Parses the value of a param of the kind `app`. Such a value is the text of an app's definition, followed by
+ * an OpenSSH signature of that text.
  *
- * This file only takes the value apart. It verifies nothing and does not parse the definition, so the signer
- * that it names is a claim until `ssh-keygen` has checked the signature
+ * This file only splits the value into its parts. It does not verify the signature or parse the definition.
+ * So do not trust the signer that it returns until `ssh-keygen` has checked the signature
  * (`src/deploy/apps/definitions/ssh-signatures.ts`).
  */
 
@@ -15,8 +15,8 @@ import type { Result } from '../types.ts';
 import { isName } from './names.ts';
 
 /**
- * The namespace of the SSH signature. It keeps a signature that was made for git or for a file from being
- * valid for an app.
+ * The namespace of the SSH signature. It ensures that a signature made for another purpose, such as a git
+ * commit, is not valid for an app.
  */
 export const signedAppNamespace = 'grove-app';
 
@@ -32,19 +32,22 @@ const signatureHeadBytes = 10;
 const shortDigestCharacters = 12;
 
 export interface SignedApp {
-  /** The signed bytes: a definition in YAML, with its last line end. */
+  /** The text that was signed: the app's definition in YAML, including its final newline. */
   readonly text: string;
   /** The signature, as `ssh-keygen -Y sign` writes it. */
   readonly signature: string;
-  /** SHA-256 of `text` in hex. The signature is not hashed, so signing again keeps the digest. */
+  /**
+   * The SHA-256 of `text` in hex. It does not cover the signature, so signing the same text again gives the
+   * same digest.
+   */
   readonly digest: string;
   /** The fingerprint of the key in the signature, as `ssh-keygen -l` prints it: `SHA256:…`. */
   readonly signer: string;
 }
 
 /**
- * Splits a signed app into its text and its signature. The reason of a refusal is worded to end a sentence
- * that begins with the name of the param or file.
+ * Splits a signed app into its text and its signature. On failure, the reason is the end of a sentence, such
+ * as "has no signature". The caller puts the name of the param or file in front of it.
  */
 export function readSignedApp(value: string, wanted = signedAppNamespace): Result<SignedApp, string> {
   const start = value.indexOf(`\n${signatureBegin}`) + 1;
@@ -65,18 +68,20 @@ export function readSignedApp(value: string, wanted = signedAppNamespace): Resul
   };
 }
 
-/** The param that carries the definition of an app. */
+/** Returns the name of the param that holds an app's definition, which is `app-NAME`. */
 export function paramOfApp(app: string): string {
   return appParamPrefix + app;
 }
 
-/** The app whose definition a param of this name can carry; null when the name is not `app-NAME`. */
+/** The inverse of `paramOfApp`: returns `NAME` for the param `app-NAME`, and null for any other param. */
 export function appOfParam(param: string): string | null {
   const app = param.slice(appParamPrefix.length);
   return param.startsWith(appParamPrefix) && isName(app) ? app : null;
 }
 
-/** The line with which a params file names the app of this param. */
+/**
+ * Returns the line that declares this app in a params file, such as `app-shop: {kind: app, file: shop.yaml}`.
+ */
 export function appLine(param: string, file = `${appOfParam(param) ?? param}.yaml`): string {
   return `${param}: {kind: app, file: ${/^[\w./-]+$/.test(file) ? file : JSON.stringify(file)}}`;
 }
@@ -87,8 +92,8 @@ export function shortDigest(digest: string): string {
 }
 
 /**
- * Returns a value as lists show it. An app is shown by its digest and the beginning of its signer, in place
- * of its text.
+ * Formats a value for display in a list. A signed app is shown as its short digest and the start of its
+ * signer's fingerprint, instead of its full text.
  */
 export function listedValue({ kind, value }: { readonly kind: string; readonly value: string }): string {
   if (kind !== 'app') return value;
@@ -98,8 +103,8 @@ export function listedValue({ kind, value }: { readonly kind: string; readonly v
 }
 
 /**
- * Returns a value as diffs show it. An app's signature is replaced by one line, because all of its lines
- * change with any change of the text.
+ * Formats a value for display in a diff. An app's signature is replaced by one line with the digest and the
+ * signer. Otherwise any edit of the app would show every line of the signature as changed.
  */
 export function comparedValue(value: string): string {
   const read = readSignedApp(value);

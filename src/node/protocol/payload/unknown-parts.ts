@@ -1,7 +1,7 @@
 /**
- * Lists the fields, kinds and secrets of a payload that belong to a newer protocol version. Members store and
- * forward such a payload unchanged. A leader must not publish on top of it, because it drafts from the fields
- * that it understands, and would lose the others.
+ * Finds the fields, kinds and secrets in a payload that this release does not know, because they belong to a
+ * newer protocol version. Members store and forward such a payload unchanged. A leader must not publish the
+ * next version from it, because a draft copies only the known parts and would lose the rest.
  */
 
 import { fewOf } from '../encoding/few-of.ts';
@@ -42,7 +42,7 @@ const entryFields = {
 
 const secretFields = ['name', 'kind', 'seq', 'value', 'for', 'keys'];
 
-/** The most unknown parts that one message names. */
+/** The maximum number of unknown parts that one message lists. */
 const namedMax = 5;
 const partCharactersMax = 64;
 
@@ -50,9 +50,9 @@ const listedOfLists = new WeakMap<readonly Json[], Set<string>>();
 
 // g[impl payload.upgrade-needed]
 /**
- * Describes for operators each field, kind and secret of an accepted payload that this release does not know.
- * The list is empty if it knows them all. The result is cached for each payload object, because every status
- * request needs it.
+ * Returns a short description for operators of each field, kind and secret in the payload that this release
+ * does not know. The list is empty if everything is known. The result is cached for each payload object,
+ * because every status request needs it.
  */
 export const unknownParts = memoized((payload: JsonObject): readonly string[] => {
   const parts = new Set(unknownFields(payload, payloadFields).map((field) => `field ${field}`));
@@ -68,14 +68,15 @@ export const unknownParts = memoized((payload: JsonObject): readonly string[] =>
   return [...parts].map((part) => printable(part, partCharactersMax));
 });
 
-/** Lists the unknown parts for the end of a sentence, naming at most five of them. */
+/** Joins the unknown parts into a phrase for a message. At most five are named, and the rest are counted. */
 export function describeUnknownParts(parts: readonly string[]): string {
   return fewOf(parts, namedMax);
 }
 
 /**
- * Returns the unknown parts of one list, cached by the list. A patched payload shares its unchanged lists
- * with the previous one, so a new value does not cost a walk over all members.
+ * Returns the unknown parts in one list of a payload, such as `members`. The result is cached for each list
+ * object. A patched payload reuses the unchanged lists of the previous payload, so changing one value does
+ * not cause a scan of all members.
  */
 function unknownOfList(list: string, entries: readonly Json[], fields: readonly string[]): Set<string> {
   return getOrInsert(listedOfLists, entries, () => {

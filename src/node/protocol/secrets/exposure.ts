@@ -1,6 +1,7 @@
 /**
- * Which secrets a member could read before it was removed, left a group, or ceased to be the leader or a
- * standby. Sealing them anew does not help: the member may have written the values down.
+ * Works out which secrets a member could read before it lost access to them. A member loses access when it is
+ * removed, leaves a group, or stops being the leader or a standby. Re-encrypting those secrets does not help,
+ * because the member may have written the values down.
  */
 
 import { isFingerprint } from '../encoding/ids.ts';
@@ -12,9 +13,7 @@ import { leaderAndStandbys } from '../payload/member-list.ts';
 import type { Member, Payload, SealedValue, Secret } from '../types.ts';
 import { readersOf } from './secrets.ts';
 
-/**
- * The secrets that a former reader may still know. Each is identified by the same text as in `secretsByKey`.
- */
+/** The secrets that a former reader may still know. Each secret is identified by its `secretKey`. */
 export interface Exposure {
   readonly fingerprint: string;
   readonly label: string;
@@ -22,31 +21,33 @@ export interface Exposure {
   /** The secrets that the member may have been able to read in payloads that this node missed. */
   readonly mayHaveRead: readonly string[];
   /**
-   * The number of the payload with which the member left a group. Set only for a member that stays in the
+   * The `seq` of the payload in which the member left a group. It is set only if the member is still in the
    * grove.
    */
   readonly leftAtSeq?: number;
   /**
-   * Set for a former leader or standby, which could read every secret, so the two lists stay empty.
-   * `heldAtSeq` is the last payload on this node in which the member had that role, and `endedAtSeq` is the
-   * first in which it did not.
+   * Set for a former leader or standby. Such a member could read every secret, so `couldRead` and
+   * `mayHaveRead` are left empty. `heldAtSeq` is the last payload on this node in which the member had the
+   * role, and `endedAtSeq` is the first in which it no longer did.
    */
   readonly role?: { readonly heldAtSeq: number; readonly endedAtSeq: number };
 }
 
-/** An app on a member that does not run with the present value of the secret `name`. */
+/** Identifies an app on a member that is not yet running with the current value of the secret `name`. */
 export interface AwaitedSecret {
   readonly fingerprint: string;
   readonly label: string;
   readonly app: string;
   readonly name: string;
-  /** A version that has the value with which the app still runs, or null if the app has never worked. */
+  /**
+   * A version that contains the old value that the app still runs with, or null if the app has never worked.
+   */
   readonly runsSeq: number | null;
 }
 
 /**
- * Groups all secrets by name and level, so that a secret on trial is listed with the one that it would
- * replace. For a secret of the whole grove, the map's key is just the name.
+ * Indexes all secrets by name and level. A secret on trial is thus listed together with the secret that it
+ * would replace. For a grove-wide secret, the map's key is just the name.
  */
 export function secretsByKey(payload: Payload): ReadonlyMap<string, readonly SealedValue[]> {
   return groupedBy(allSecrets(payload), secretKey);
@@ -62,14 +63,17 @@ export function describeSecretKey(payload: Payload, key: string): string {
 }
 
 // g[impl secret.exposure-recorded]
-/** Returns what each member that `after` removes could read. The list is empty if `after` has no secrets. */
+/**
+ * For each member that `after` removes, returns the secrets that the member could read. The list is empty if
+ * `after` has no secrets.
+ */
 export function exposuresOf(before: Payload, after: Payload): readonly Exposure[] {
   const secrets = allSecrets(after);
   if (secrets.length === 0) return [];
   const staying = new Set(after.members.map(({ fp }) => fp));
   const removed = before.members.filter(({ fp }) => !staying.has(fp));
-  // Skip the unchanged secrets whose readers all stay, because no removed member could read them. That holds
-  // only if this node has missed no payload.
+  // Skip a secret if it is unchanged and none of its readers was removed, because no removed member could
+  // read it. This shortcut is safe only if this node has missed no payload between `before` and `after`.
   const kept = new Set(isNextVersion(before, after) ? levelSecrets(before) : []);
   const touched = secrets.filter(
     (secret) => !kept.has(secret) || secret.for?.some(({ fp }) => !staying.has(fp)),
@@ -80,8 +84,8 @@ export function exposuresOf(before: Payload, after: Payload): readonly Exposure[
 
 // g[impl secret.left-group]
 /**
- * Returns the exposure of each member that stays in the grove, but has left a group whose secrets it knows or
- * may know.
+ * Finds the members that have left a group but are still in the grove. For each, returns the secrets of that
+ * group that the member knows or may know.
  */
 export function groupExposuresOf(before: Payload, after: Payload): readonly Exposure[] {
   const secrets = levelSecrets(after);
@@ -105,9 +109,11 @@ export function groupExposuresOf(before: Payload, after: Payload): readonly Expo
 
 // g[impl secret.former-roles]
 /**
- * Returns a record for each member that stops being the leader or a standby in `after`. Such a member could
- * open every secret, so the record gives version numbers instead of listing secrets. A list could be
- * incomplete: a thief with the leader's key could unset a secret, which a recovery would later bring back.
+ * Returns an entry for each member that stops being the leader or a standby in `after`. Such a member could
+ * open every secret, so the entry has version numbers instead of a list of secrets.
+ *
+ * A list could be incomplete. For example, a thief with the leader's key could unset a secret, and a recovery
+ * could later bring that secret back.
  */
 export function roleExposuresOf(before: Payload, after: Payload): readonly Exposure[] {
   const staying = leaderAndStandbys(after);
@@ -121,10 +127,10 @@ export function roleExposuresOf(before: Payload, after: Payload): readonly Expos
 
 interface JudgedSecret {
   readonly secret: SealedValue;
-  /** Fingerprints of those who could open this value in the earlier payload. */
+  /** The fingerprints of the members that could open this secret in the earlier payload. */
   readonly readers: ReadonlySet<string>;
   /**
-   * Whether a member beyond `readers` may have been able to read the secret in a payload that this node
+   * True if members other than `readers` may have been able to read the secret, in a payload that this node
    * missed.
    */
   readonly isOpen: boolean;
@@ -140,14 +146,15 @@ function judgeSecrets(
   // ciphertext. So earlier secrets are also looked up by ciphertext.
   const bySealed = new Map(levelSecrets(before).map((secret) => [secret.value, secret]));
   const isNext = isNextVersion(before, after);
-  // A standby can read every secret. Removing a standby raises `issue`, so if `issue` is unchanged, no
-  // standby was added and removed again in the payloads that this node missed.
+  // A standby can read every secret, so it matters whether one was added and removed again in payloads that
+  // this node missed. Removing a standby raises `issue`, so an unchanged `issue` rules that out.
   const hasSameLeaders = before.leader_fp === after.leader_fp && before.issue === after.issue;
   const [labelsBefore, labelsAfter] = [before, after].map(
     ({ members }) => new Map(members.map(({ fp, label }) => [fp, label])),
   );
-  // A secret that is set for a single member can have had another reader only if that member has replaced
-  // another machine, or if the leader or the standbys have changed.
+  // A secret that is set on a single member is normally never given to another ordinary member. It can have
+  // had other readers only if its member replaced another machine, or if the leader or the standbys have
+  // changed.
   const isOnlyOwners = ({ on = '' }: SealedValue) =>
     hasSameLeaders && labelsBefore?.has(on) === true && labelsBefore.get(on) === labelsAfter?.get(on);
   return secrets.map((secret) => {
@@ -176,8 +183,8 @@ export function secretKey(secret: SealedValue): string {
 }
 
 /**
- * Whether the secret was set before the payload that removes a member. A value that came with that payload or
- * later was never sealed for the member.
+ * Whether the secret was set before the payload that removed a member. A value that was set in that payload
+ * or later was never encrypted for the member.
  */
 export function isSetBefore(secret: Secret, removal: Pick<Payload, 'seq'>): boolean {
   return secret.seq < removal.seq;

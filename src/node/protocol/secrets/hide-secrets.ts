@@ -1,6 +1,6 @@
 /**
- * Hides the values of secrets in a text, such as an error or the output of a command. The text may have a
- * value in quotes or with escapes, so every form that `quoting.ts` can write is hidden.
+ * Hides the values of secrets in a text, such as an error or the output of a command. A value may appear
+ * there quoted or escaped, so every form that `quoting.ts` can write is hidden too.
  */
 import { base64nopad } from '@scure/base';
 import { utf8Bytes } from '../encoding/bytes.ts';
@@ -8,20 +8,26 @@ import { decodedBytes, writtenForms } from '../encoding/quoting.ts';
 import { readRecord, textsInRecord } from '../payload/records.ts';
 
 export const secretMark = '[secret]';
-/** At most this many lines of a multi-line secret, such as a private key, are also hidden one by one. */
+/**
+ * The lines of a multi-line secret, such as a private key, are also hidden when they appear alone. This is
+ * the maximum number of lines for which that is done.
+ */
 const secretLinesMax = 512;
-/** A shorter line of a multi-line secret, such as a brace, is too common in other text to be hidden there. */
+/**
+ * A single line of a multi-line secret is hidden only if it has at least this many characters. A shorter
+ * line, such as a lone brace, is too common in ordinary text.
+ */
 export const secretLineCharactersMin = 8;
 /**
- * If a secret contains JSON objects, each of their fields is also hidden separately, because a template may
- * write it alone. Fields shorter than this, such as a network prefix length, are not passwords and stay
- * visible.
+ * If a secret contains JSON objects, the value of each field is also hidden separately, because a template
+ * may write that field alone. Values shorter than this, such as a network prefix length, are not passwords
+ * and stay visible.
  */
 const secretFieldCharactersMin = 4;
 /**
- * A secret that is valid base64 is also hidden in its decoded form, but only if that has at least this many
- * bytes. Any password of four letters is valid base64, and its three decoded bytes would occur in other text
- * by chance.
+ * If a secret is valid base64, its decoded form is hidden too, provided that it has at least this many bytes.
+ * The minimum is needed because any password of four letters is valid base64, and its three decoded bytes
+ * would appear in other text by chance.
  */
 const decodedBytesMin = 4;
 const tokenCharactersMin = 20;
@@ -33,8 +39,8 @@ const tokenCharactersMin = 20;
 const escapedCharactersMax = 1_024;
 
 /**
- * Returns every text that would reveal one of the secrets: the whole secret and each of its lines, both
- * unchanged and as each template helper quotes or encodes them.
+ * Returns every string that would reveal one of the secrets. These include each whole secret and each of its
+ * lines, both as they are and in every quoted or encoded form that a template helper can write.
  */
 export function secretForms(secrets: readonly string[], lineCharactersMin = 1): readonly string[] {
   const forms = withFields(secrets).flatMap((secret) =>
@@ -48,8 +54,9 @@ export function secretForms(secrets: readonly string[], lineCharactersMin = 1): 
 /**
  * Returns the ways in which a secret can appear inside a longer base64 text, such as the `user:password` of
  * Basic authentication. Base64 encodes three bytes at a time, so the secret has three possible alignments.
- * Each gives two forms: the characters that depend only on the secret, and the end of the text in case the
- * secret comes last.
+ *
+ * Each alignment gives two forms. One has only the characters that do not depend on the surrounding bytes.
+ * The other also has the final character, for the case that the secret ends the text.
  */
 function base64Forms(secret: string): readonly string[] {
   const bytes = utf8Bytes(secret);
@@ -60,7 +67,7 @@ function base64Forms(secret: string): readonly string[] {
     const text = base64nopad.encode(shifted);
     const [start, end] = [Math.ceil((offset * 8) / 6), Math.floor((shifted.length * 8) / 6)];
     const inner = text.slice(start, end);
-    // The command `base64` breaks its output into lines of 76 characters, so each of those is a form too.
+    // The command `base64` breaks its output into lines of 76 characters, so hide each such line too.
     const lines = offset === 0 ? (inner.match(/.{8,76}/g) ?? []).slice(0, secretLinesMax) : [];
     return [inner, text.slice(start), ...lines];
   });
@@ -68,13 +75,13 @@ function base64Forms(secret: string): readonly string[] {
 }
 
 /**
- * Returns the password in a URL, both as it is written and with its escapes decoded, and the URL's tokens.
- * Returns nothing for a text that is not a URL with a password.
+ * If the secret is a URL that contains a password, returns the password and any tokens in the URL. Each is
+ * returned both as written and with its percent escapes decoded. For any other text, the list is empty.
  */
 export function passwordsOfAddress(secret: string): readonly string[] {
   if (!/^[a-z][a-z0-9+.:-]{0,40}:\/\/\S+$/i.test(secret)) return [];
-  // The pattern must not take a port for a password, which could happen when the path of a webhook has an
-  // `@`.
+  // The pattern must not mistake a port for a password. That could happen with a webhook URL that has an `@`
+  // in its path, such as `https://host:8443/hook@1`.
   const [, user = '', password] = /^[^/]+\/\/([^/:]*):(?!\d+\/)(.+)@/.exec(secret) ?? [];
   const fields = [...secret.matchAll(/[?&;]([\w-]{0,40}(?:pass|pwd|token|secret|key)\w{0,40})=([^&;]+)/gi)];
   if (password === undefined && !fields.some(([, name = '']) => /pass|pwd/i.test(name))) return [];
@@ -94,8 +101,8 @@ function withoutEscapes(text: string): string {
 }
 
 /**
- * Returns what the template helper `from-base64` makes of each secret, both whole and line by line. `toText`
- * converts the decoded bytes to text.
+ * Decodes each secret as the template helper `from-base64` would, and returns the results both whole and line
+ * by line. `toText` converts the decoded bytes to text.
  */
 export function decodedForms(
   secrets: readonly string[],
@@ -121,15 +128,17 @@ function withLines(secret: string, lineCharactersMin: number): readonly string[]
   return [secret, ...lines.filter((line) => line.length >= lineCharactersMin)];
 }
 
-/** `text` with a mark in place of each secret. */
+/** Returns `text` with each secret replaced by `[secret]`. */
 export function hideSecrets(text: string, secrets: readonly string[]): string {
   return hideForms(text, secretForms(secrets));
 }
 
 /**
- * Replaces these forms of secrets by a mark, and also hides the first `cutLength` characters. It finds all
- * matches before it replaces any. Otherwise a form that overlaps another would leave a piece of it visible,
- * and a secret such as `sec` would be found in the marks.
+ * Replaces every occurrence of these strings with `[secret]`, and also hides the first `cutLength` characters
+ * of the text.
+ *
+ * All matches are found before any is replaced. Otherwise, if two matches overlapped, part of the second
+ * would stay visible. A secret such as `sec` would also be found again inside `[secret]`.
  */
 export function hideForms(text: string, forms: readonly string[], cutLength = 0): string {
   if (forms.length === 0) return text;
@@ -139,8 +148,8 @@ export function hideForms(text: string, forms: readonly string[], cutLength = 0)
     for (let at = text.indexOf(form); at !== -1; at = text.indexOf(form, at + form.length))
       places.push([at, at + form.length]);
     const mayBeEscaped = hasEscapes || (form.includes(' ') && text.includes('+'));
-    // The full pattern is slow to compile, so the first four characters are tried first, which rules out most
-    // forms.
+    // The pattern for a whole form is slow to compile. So first search for only its first four characters,
+    // which rules out most forms.
     if (mayBeEscaped && form.length <= escapedCharactersMax && anySpelling(form, 4).test(text))
       for (const found of text.matchAll(anySpelling(form)))
         places.push([found.index, found.index + found[0].length]);
@@ -165,14 +174,14 @@ function anySpelling(form: string, charactersMax?: number): RegExp {
  */
 function spellingsOf(character: string): string {
   const code = character.charCodeAt(0);
-  // A command's output is read with one character for each byte, so a character up to 0xff may also be
-  // escaped as that single byte.
+  // A command's output is decoded as one character per byte. So a character up to 0xff may be percent-escaped
+  // as that single byte, as well as in UTF-8.
   const encodings = [[...utf8Bytes(character)], ...(code >= 0x80 && code <= 0xff ? [[code]] : [])];
   const encoded = encodings
     .map((bytes) => bytes.map((byte) => `%${byte.toString(16).padStart(2, '0')}`).join(''))
     .join('|')
     .replace(/[a-f]/g, (digit) => `[${digit}${digit.toUpperCase()}]`);
   const plain = { '/': '\\\\?/', ' ': '[ +]' }[character] ?? character.replace(/\W/, '\\$&');
-  // Base64 may be broken into lines at any place.
+  // Allow a line break after each base64 character, because base64 text may be wrapped at any position.
   return `(?:${encoded}|${plain})${/[\w+/]/.test(character) ? '(?:\r?\n)??' : ''}`;
 }

@@ -13,22 +13,26 @@ import type { Payload, SealedValue, Secret, SecretEdit, SecretEntry, WrappedKey 
 export interface OpenedSecret extends Pick<Secret, 'name' | 'kind' | 'value'> {
   readonly groveId: string;
   readonly key: Uint8Array;
-  /** Null when the key does not open the value. */
+  /** The decrypted text, or null if `key` does not decrypt the value. */
   readonly text: string | null;
 }
 
 export const keyCache = {
   /**
-   * The decrypted secrets. The map's key is this node's `WrappedKey` in the secret's list of readers, because
-   * that object stays the same when other readers are added or removed.
+   * The decrypted secrets. Each is stored under this node's own `WrappedKey` from the secret's list of
+   * readers, because that object stays the same when other readers are added or removed.
    */
   opened: new WeakMap<WrappedKey, OpenedSecret>(),
   /**
-   * The unwrapped grove key for each grove key entry of a payload. It ensures that unwrapping always gives
-   * the same object, which matters because the `wrapped` cache looks keys up by identity.
+   * The unwrapped grove key, stored under the payload's entry for the grove key. With this cache, unwrapping
+   * the same key twice gives the same object. That matters because the `wrapped` cache looks keys up by
+   * object identity.
    */
   groveKeys: new WeakMap<SecretEntry, Uint8Array>(),
-  /** The wrapped keys, stored under the secret's key and then under the reader's fingerprint. */
+  /**
+   * Keys that have already been wrapped. The outer map is keyed by the secret's unwrapped key, and the inner
+   * map by the reader's fingerprint.
+   */
   wrapped: new WeakMap<Uint8Array, Map<string, WrappedKey>>(),
   /**
    * Maps a secret to its copy with an updated list of readers. The draft reuses that copy, so that the cached
@@ -36,16 +40,16 @@ export const keyCache = {
    */
   renewed: new WeakMap<SealedValue, SealedValue>(),
   /**
-   * For each payload, the new keys that were generated in advance for the payload that will follow it.
-   * Changes that are being prepared at the same time share these keys.
+   * New keys that were generated in advance for the next payload, stored under the current payload. Changes
+   * that are being prepared at the same time share these keys.
    */
   reserved: new WeakMap<Payload, Map<string, Uint8Array>>(),
   /**
-   * The reserved keys that a signed payload has already used. A later draft must not use one again, because
-   * it may be removing a member that knows the key.
+   * The keys from `reserved` that a signed payload has already used. A later draft must not reuse such a key,
+   * because that draft may remove a member that knows the key.
    */
   spent: new WeakSet<Uint8Array>(),
-  /** The sealed value that was prepared for an edit. */
+  /** The encrypted value that was prepared in advance for each edit of a secret. */
   sealed: new WeakMap<SecretEdit, SealedValue>(),
 };
 
@@ -57,8 +61,9 @@ export function reserveOf(current: Payload): Map<string, Uint8Array> | undefined
 }
 
 /**
- * Creates the store for keys that are generated in advance for the payload after `current`. If the change was
- * already being prepared on top of an `earlier` payload, the keys from then are carried over.
+ * Creates the store of keys that are generated in advance for the payload after `current`. If the preparation
+ * of the change began on top of an `earlier` payload, the keys that were generated then are copied into the
+ * new store.
  */
 export function openReserve(current: Payload, earlier: Payload | null): void {
   const reserved = reserveOf(current) ?? new Map<string, Uint8Array>();

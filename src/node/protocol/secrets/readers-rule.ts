@@ -1,14 +1,15 @@
 /**
- * The rule that a secret gains no reader by accident.
+ * Enforces the rule that a secret never gains a reader by accident.
  *
- * Who can open a secret follows from many parts of a payload: the level of the value, its named readers, the
- * lists of the groups, the members and the standbys. So a command that seems to be about something else, such
- * as a revert that puts a member back into a group, can hand a password over, and no later version takes that
- * back. The leader therefore does not check each command. It compares the readers of every secret in the
- * payload in force and in the drafted one.
+ * Who can open a secret depends on many parts of a payload: the secret's level, its named readers, the
+ * groups, the members and the standbys. So a command that seems unrelated can reveal a password, for example
+ * a revert that puts a member back into a group. No later version can undo that. The leader therefore does
+ * not rely on a check in each command. It compares the readers of every secret in the current payload with
+ * those in the draft.
  *
- * What must always hold: every new reader is named to the operator, and the draft is refused unless the
- * change asks for that reader. A kind of change that this file does not list asks for none.
+ * What must always hold: the operator is shown every new reader, and the draft is refused unless the change
+ * explicitly asks for that reader. A kind of change that this file does not list never counts as asking for a
+ * reader.
  */
 
 import { fewOf } from '../encoding/few-of.ts';
@@ -23,7 +24,7 @@ import { joinWordings, labelWord, say, step, type Wording } from '../problems/wo
 import type { Change, Member, Payload, SealedValue, SettingsEdit, Trial } from '../types.ts';
 import { readersOf, secretsOf } from './secrets.ts';
 
-/** The members that became readers of one value of a secret, or ceased to be. */
+/** The members that gained or lost access to one secret. */
 interface ReaderChange {
   readonly secret: SealedValue;
   readonly fingerprints: readonly string[];
@@ -31,26 +32,27 @@ interface ReaderChange {
 
 interface GainedReaders extends ReaderChange {
   /**
-   * The secret was for some members, and its new value is for every member, including those that join later.
+   * True if the secret was restricted to some members, and is now readable by every member, including those
+   * that join later.
    */
   readonly opensToAll: boolean;
 }
 
 // g[impl secret.new-readers]
 /**
- * Finds the members that can read a secret in `after`, and could not in `before`.
- * - A secret is compared with the earlier secret of the same name on the same level. So a member that moves
- *   between two groups with a secret of the same name is a new reader.
- * - If the name is new on that level, the secret is compared with the earlier readers of that name on all
+ * Finds the members that can read a secret in `after` but could not in `before`.
+ * - A secret is compared with the earlier secret of the same name on the same level. So if two groups have a
+ *   secret of the same name, a member that moves from one group to the other is a new reader.
+ * - If that level had no secret of this name, the comparison uses the earlier readers of that name on all
  *   levels.
- * - A secret whose name is new altogether has no new readers.
+ * - If no level had a secret of this name, the secret counts as having no new readers.
  */
 export function gainedReaders(before: Payload, after: Payload): readonly GainedReaders[] {
   const earlier = allSecrets(before);
   if (earlier.length === 0) return [];
   const hadLed = leaderAndStandbys(before);
-  // The new leader is not counted, because a member that takes over with the recovery key gains no keys by
-  // doing so.
+  // A new leader is left out of the possible new readers, because a member that takes over with the recovery
+  // key gains no keys by doing so. New standbys do count.
   const leads = leaderAndStandbys(after).filter((fp) => fp !== after.leader_fp);
   const candidates = leads.every((fp) => hadLed.includes(fp))
     ? withoutSettled(before, after)
@@ -74,16 +76,16 @@ export function gainedReaders(before: Payload, after: Payload): readonly GainedR
 }
 
 /**
- * Returns the secrets of `after` whose readers may have changed. It skips the unchanged secrets of single
- * members, whose readers change only when the leader or the standbys do.
+ * Returns the secrets of `after` whose readers may have changed. An unchanged secret that is set on a single
+ * member is skipped, because its readers change only when the leader or the standbys do.
  */
 function withoutSettled(before: Payload, after: Payload): readonly SealedValue[] {
   return [...secretsOf(after), ...unsettledAmong(after.members)(levelSecrets(before))(levelSecrets(after))];
 }
 
 /**
- * The result is cached, because one publish asks several times, and most publishes leave these lists
- * unchanged.
+ * The filter behind `withoutSettled`. It is cached because publishing one version calls it several times, and
+ * because most versions do not change its inputs.
  */
 const unsettledAmong = memoized((members: Payload['members']) =>
   memoized((before: readonly SealedValue[]) =>
@@ -96,7 +98,8 @@ const unsettledAmong = memoized((members: Payload['members']) =>
 
 // g[impl secret.left-group]
 /**
- * Finds the remaining members that had the key of an unchanged secret, and are no longer among its readers.
+ * Finds the members that are still in the grove but have lost access to an unchanged secret whose key they
+ * had.
  */
 export function lostReaders(before: Payload, after: Payload): readonly ReaderChange[] {
   const unsettled = withoutSettled(before, after).filter((secret) => secret.for !== undefined);
@@ -114,21 +117,23 @@ export function lostReaders(before: Payload, after: Payload): readonly ReaderCha
 }
 
 /**
- * The kinds of change whose purpose is to let a member in or to let it lead, so that their new readers are
- * intended.
+ * The kinds of change whose purpose is to add a member, a standby or a leader. Any new readers that they
+ * cause are intended.
  */
 const admittingKinds: readonly Change['kind'][] = ['invite', 'enrol', 'standby', 'hand-over', 'take-over'];
 
 /**
- * Where a member's label came from. `admin` means that an admin chose it for this key, `reused` that another
- * member had it before, and `unknown` that the machine may have chosen it.
+ * Where a member's label came from:
+ * - `admin`: an admin chose the label for this member's key.
+ * - `reused`: another member had the label before.
+ * - `unknown`: the machine may have chosen the label itself.
  */
 export type LabelOrigin = 'admin' | 'reused' | 'unknown';
 
 // g[impl secret.unasked-readers] g[impl secret.first-for-all]
 /**
- * Refuses a draft that gives a secret to a reader whom the change does not ask for. Returns null if every new
- * reader is intended.
+ * Refuses a draft that gives a secret a new reader which the change did not explicitly ask for. Returns null
+ * if every new reader is intended.
  */
 export function refuseUnaskedReaders(
   before: Payload,
@@ -151,8 +156,8 @@ export function refuseUnaskedReaders(
     secrets: [...new Set(unasked.map(({ secret }) => secret.name))],
     members: [...new Set(unasked.flatMap(({ fingerprints }) => fingerprints))],
   };
-  // If a restricted secret would open to all members, the operator has probably forgotten --on. That gets a
-  // plain refusal instead of a guard, so that `--accept` alone cannot override it.
+  // If a restricted secret would become readable by all members, the operator has probably forgotten --on.
+  // This case gets an ordinary refusal, which `--accept` alone cannot override.
   const opened = unasked.find(({ secret, opensToAll }) => opensToAll && !namesReaders(edit, secret));
   if (opened === undefined) {
     const doubted = owners.filter(({ fp }) => !chosen.has(fp)).slice(0, doubtsMax);
@@ -168,8 +173,8 @@ export function refuseUnaskedReaders(
 
 // g[impl secret.unasked-readers]
 /**
- * In a grove with groups, refuses a new secret that does not say who may read it. A member that has seen a
- * secret cannot be made to forget it, so a secret goes to all members only if the operator asks for that.
+ * In a grove with groups, refuses a new secret unless the change says who may read it. A member that has seen
+ * a secret cannot be made to forget it, so a secret goes to all members only if the operator asks for that.
  */
 export function refuseUnnamedReaders(before: Payload, after: Payload, change: Change): Refused | null {
   if (change.kind !== 'settings' || change.derivedFrom === 'history' || !after.groups?.length) return null;
@@ -187,8 +192,8 @@ export const allSecretNames = memoized(
 );
 
 /**
- * A refusal can warn that a member's label may not belong to the intended machine. It does so for at most
- * this many members.
+ * A refusal can warn that a member's label may belong to a different machine than the operator thinks. This
+ * is the maximum number of such warnings in one refusal.
  */
 const doubtsMax = 3;
 
@@ -225,12 +230,15 @@ function editOf(change: Change): SettingsEdit {
   return { secrets: [{ name, kind, ...(keepsReaders && readers === null ? {} : { for: readers }) }] };
 }
 
-/** The most members or secrets that one sentence names, and the most sentences about one change. */
+/**
+ * Limits the length of a message about readers. One sentence names at most this many members or secrets, and
+ * one change gets at most this many sentences.
+ */
 const namedMax = 10;
 
 /**
- * Sentences without a full stop, such as "clinic-3 can now read vpn-key on north". Secrets with the same
- * members share one.
+ * Describes changes of readers in sentences such as "clinic-3 can now read vpn-key on north", without a full
+ * stop. Secrets that affect the same members are combined in one sentence.
  */
 export function describeReaders(
   payload: Payload,
@@ -251,7 +259,7 @@ export function describeReaders(
     : sentences;
 }
 
-/** Lists the first names in sorted order, and counts the others. */
+/** Formats names for a message: the first few in sorted order, and then a count of the rest. */
 export function someOf(names: readonly string[]): string {
   return fewOf(names.toSorted(), namedMax);
 }
@@ -277,11 +285,15 @@ export function isForAll(payload: Payload, secret: SealedValue): boolean {
 }
 
 /**
- * Returns a function that finds the earlier values of a secret, whose readers do not count as new. A value
- * that has moved to another level, for example to the machine that replaced a member, is recognised by its
- * ciphertext. Values on trial are considered only for a secret from a trial, which has the trial's id as its
- * `seq`. A value that is set outside the trial, or while aborting it, is not automatically allowed the
- * trial's readers.
+ * Returns a function that finds the earlier values of a secret. A member that could read one of those values
+ * is not a new reader.
+ *
+ * A secret may have moved to another level, for example to the machine that replaced a member. Its earlier
+ * value is then recognised by the ciphertext.
+ *
+ * Earlier values on trial count only if the secret itself comes from a trial, in which case its `seq` is the
+ * trial's id. So the readers of a trial are not automatically allowed to read a value that is set outside the
+ * trial, or while aborting it.
  */
 function earlierValuesAmong(
   earlier: readonly SealedValue[],
@@ -300,5 +312,8 @@ function earlierValuesAmong(
   };
 }
 
-/** The set is cached for each list, because many secrets share the list of a group or of all members. */
+/**
+ * Converts a list to a set. The result is cached for each list, because many secrets share the same list,
+ * such as the members of a group.
+ */
 const setOf = memoized((list: readonly string[]): ReadonlySet<string> => new Set(list));

@@ -17,7 +17,10 @@ import { decodeHex } from '../encoding/hex.ts';
 import { membersMax } from '../limits.ts';
 import type { ParamKind, WrappedKey } from '../types.ts';
 
-/** The name under which the grove key, which all members share, is wrapped. No param can have this name. */
+/**
+ * The grove key is the key that all members share. It is stored among the secrets under this name, which no
+ * param can have.
+ */
 export const groveKeyName = '*';
 
 const encoder = new TextEncoder();
@@ -27,11 +30,17 @@ const saltBytes = 32;
 const lengthBytes = 4;
 /** Padding to a multiple of 64 bytes hides the exact length of a value. */
 const paddedBytes = 64;
-/** The nonce may be constant, because each key encrypts a single value. */
+/**
+ * A constant nonce is safe here. Each value is encrypted with its own key, which is derived with a fresh
+ * random salt.
+ */
 const nonce = new Uint8Array(12);
 
 export const valueKeyBytes = 32;
-/** Characters of a wrapped key in base64url: the ephemeral key, the key and the tag. */
+/**
+ * The length of a wrapped key in base64url. It consists of the ephemeral public key, the encrypted key and
+ * the authentication tag.
+ */
 export const wrappedKeyCharacters = Math.ceil(((hpkeKeyBytes + valueKeyBytes + 16) * 4) / 3);
 
 /** The grove and the secret that a wrapped key is bound to. */
@@ -48,14 +57,14 @@ export function agreementSecret(seed: Uint8Array): Uint8Array {
 
 interface Recipient {
   readonly fp: string;
-  /** The raw Ed25519 key in hex. */
+  /** The recipient's raw Ed25519 public key, in hex. */
   readonly publicKey: string;
 }
 
 // g[impl secret.wrap]
 /**
- * Wraps one key for several members, and returns the results in the same order. `sealing` is a crypto
- * library, or 32 fresh random bytes.
+ * Wraps one key for several members, and returns the results in the order of `recipients`. `sealing` is
+ * either the crypto library to use, or 32 fresh random bytes.
  */
 export function wrapKeys(
   key: Uint8Array,
@@ -71,7 +80,10 @@ export function wrapKeys(
   });
 }
 
-/** Null when the key was wrapped for another member or another secret. */
+/**
+ * Decrypts a key that was wrapped for this node. Returns null if it was wrapped for another member or another
+ * secret.
+ */
 export function unwrapKey(
   wrapped: string,
   own: { readonly publicKey: string; readonly agree: Agree; readonly sealing?: Sealing | undefined },
@@ -91,8 +103,8 @@ function contextOf(recipient: string, { groveId, secret }: KeyPlace): Uint8Array
 }
 
 /**
- * Caches the Montgomery form of each Ed25519 key. The same keys are needed many times, because the leader and
- * each standby read every site's secret.
+ * Caches the Montgomery (X25519) form of each Ed25519 public key. The same public keys are needed many times,
+ * because every site's secret is also wrapped for the leader and each standby.
  */
 const converted = new Map<string, Uint8Array>();
 

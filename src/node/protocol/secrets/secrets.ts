@@ -1,7 +1,10 @@
 /**
- * The secret params in a payload. `secrets` has one entry for the grove key, wrapped for each member in the
- * order of `members`, and one for each secret: sealed with the grove key, or with a key of its own for the
- * members it names.
+ * Reads and decrypts the secrets in a payload.
+ *
+ * The payload's list `secrets` has one entry for the **grove key**, which all members share. That entry holds
+ * the key wrapped (encrypted) for each member, in the order of `members`. Every other entry is a secret. A
+ * secret for all members is sealed (encrypted) with the grove key. A secret for named readers is sealed with
+ * a key of its own.
  */
 
 import { sha256Hex } from '../crypto/hash.ts';
@@ -17,12 +20,12 @@ import type { GroveKey, Json, Param, Payload, Result, Secret, SecretEntry } from
 import { keyCache, type OpenedSecret } from './key-cache.ts';
 import { groveKeyName, openSecretValue, unwrapKey, wrappedKeyCharacters } from './secret-values.ts';
 
-/** The node's own key, as far as opening secrets needs it. */
+/** The parts of this node's key pair that are needed to decrypt secrets. */
 export interface OwnKey {
   readonly publicKey: string;
   readonly fingerprint: string;
   readonly agree: Agree;
-  /** The crypto library to seal with. By default it is the one in plain JavaScript. */
+  /** The crypto library to use. The default is the implementation in plain JavaScript. */
   readonly sealing?: Sealing | undefined;
 }
 
@@ -81,7 +84,10 @@ export function secretsOf({ secrets }: Pick<Payload, 'secrets'>): readonly Secre
   return secrets.filter((entry) => 'value' in entry);
 }
 
-/** Fingerprints of the members that can open the secret. */
+/**
+ * Returns the fingerprints of the secret's readers. For a secret that all members share, these are the
+ * members that already have the grove key.
+ */
 export function readersOf(payload: Pick<Payload, 'secrets' | 'members'>, secret: Secret): readonly string[] {
   if (secret.for !== undefined) return secret.for.map(({ fp }) => fp);
   const keys = groveKeyOf(payload)?.keys ?? [];
@@ -117,8 +123,8 @@ const digestsWith = memoized(
 );
 
 /**
- * Returns the digest of a secret that all members share. The result is cached, because the digest also covers
- * the wrapped grove keys of all members, which are slow to hash and seldom change.
+ * Returns the digest of a secret that all members share. The digest also covers the wrapped grove keys of all
+ * members. These are slow to hash and seldom change, so the result is cached.
  */
 function sharedDigest(secret: Secret, keys: GroveKey): string {
   const [known, text] = [digestsWith(keys).get(secret.name), JSON.stringify(secret)];
@@ -146,8 +152,8 @@ export function changedSecrets(
 }
 
 /**
- * The placeholder for a wrapped key in `for`, while the leader lacks the reader's public key. It looks like a
- * wrapped key, because the signed form requires one for each reader.
+ * The placeholder for a reader's wrapped key, used while the leader does not know the reader's public key. It
+ * looks like a real wrapped key, because the payload's format requires one for each reader in `for`.
  */
 export const pendingKey = 'A'.repeat(wrappedKeyCharacters);
 
@@ -156,8 +162,8 @@ export const keyIsAwaited =
 
 // g[impl secret.open]
 /**
- * Decrypts a secret of the grove. A refusal says why this node cannot open it, as the end of a sentence that
- * begins with the param's name.
+ * Decrypts a grove-wide secret. On failure, the reason says why this node cannot open the secret. It is the
+ * end of a sentence, and the caller puts the param's name in front of it.
  */
 export function openSecret(payload: Payload, name: string, own: OwnKey): Result<string, string> {
   const secret = secretsOf(payload).find((entry) => entry.name === name);
@@ -174,7 +180,10 @@ export function openSecret(payload: Payload, name: string, own: OwnKey): Result<
   return { ok: false, reason };
 }
 
-/** Opens a secret that has a key of its own. Null when this node does not have that key. */
+/**
+ * Decrypts a secret that has its own key instead of the grove key. Returns null if this node does not have
+ * that key.
+ */
 export function openOwn(groveId: string, secret: Secret, own: OwnKey): OpenedSecret | null {
   const entry = ownEntry(secret, own);
   if (entry === undefined) return null;
@@ -184,7 +193,7 @@ export function openOwn(groveId: string, secret: Secret, own: OwnKey): OpenedSec
   return opened;
 }
 
-/** Whether `openOwn` has its answer in the cache. */
+/** Whether this secret is already decrypted in the cache, so that calling `openOwn` is cheap. */
 export function isOpened(groveId: string, secret: Secret, own: OwnKey): boolean {
   const entry = ownEntry(secret, own);
   const known = entry && keyCache.opened.get(entry);
@@ -206,7 +215,9 @@ function unwrapAndOpen(groveId: string, secret: Secret, wrapped: string, own: Ow
   return key && { groveId, name, kind, value, key, text: openWith(groveId, secret, key) };
 }
 
-/** The secret is for this member, and the leader has not published its key yet. */
+/**
+ * Whether the member is meant to read this secret, but the leader has not published a wrapped key for it yet.
+ */
 export function isKeyAwaited(payload: Payload, name: string, fingerprint: string): boolean {
   const secret = secretsOf(payload).find((entry) => entry.name === name);
   return (
