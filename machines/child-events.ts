@@ -1,4 +1,7 @@
-/** What the supervisor knows of the children that other layers add, and the events between the two. */
+/**
+ * Other layers of the program can add their own child actors to the supervisor. This file has the settings of
+ * such a child, and the events between the child and the supervisor.
+ */
 import type { EventObject } from 'xstate';
 import type {
   Membership,
@@ -11,28 +14,33 @@ import type { AnyOperatorEvent } from './grove-events.ts';
 
 export interface ChildTerms {
   /**
-   * When the child runs: always, only while the node leads, or only once the node has caught up. A node has
-   * not caught up while it lacks a version that it lost with a damaged database, or while its store is only a
-   * copy in memory.
+   * When the child runs:
+   * - `always`: in every role of the node.
+   * - `leading`: only while the node is the leader.
+   * - `caught-up`: like `always`, with two exceptions. The child does not run while the node waits to get
+   *   back a version that it lost with a damaged database, or while the store is only a copy in memory.
    */
   readonly lifetime: 'always' | 'caught-up' | 'leading';
   /**
-   * A vital child is replaced at once, and if vital children fail too often, the node stops working. Any
-   * other child is replaced after a growing pause, however often it fails.
+   * Decides what happens when the child fails. A vital child is replaced at once, but the node stops working
+   * if vital children fail too often. Any other child is replaced after a growing pause, no matter how often
+   * it fails.
    */
   readonly isVital: boolean;
-  /** The child's errors may quote a secret, so their messages are not kept. */
+  /** True if the child's error messages may contain a secret. They are then not logged or kept. */
   readonly holdsSecrets: boolean;
 }
 
-/** The facts from which a child's input is built when the child starts. */
+/** The facts about the node that a child is given when it starts. */
 export interface ChildStart {
   readonly ownFingerprint: string;
   readonly membership: Membership | null;
 }
 
 // Daemon → supervisor.
-/** Adds or replaces the children with these names. Null removes one. */
+/**
+ * Adds child actors to the supervisor, or replaces those with the same names. A null value removes the child.
+ */
 export type ChildrenSet = {
   readonly type: 'children.set';
   readonly children: { readonly [name: string]: ChildTerms | null };
@@ -40,8 +48,8 @@ export type ChildrenSet = {
 
 // Operator → supervisor → child.
 /**
- * A request for the child named `child`, which gets `event` and answers with `child.settled`. If the child
- * has not started yet or fails, the supervisor answers in its place.
+ * Asks the supervisor to pass `event` to the child named `child`, which answers with `child.settled`. If the
+ * child has not started yet or fails, the supervisor refuses the request on its behalf.
  */
 export type ChildRequest = {
   readonly type: 'child.request';
@@ -49,14 +57,18 @@ export type ChildRequest = {
   readonly child: string;
   readonly event: EventObject;
   /**
-   * The texts with which the supervisor refuses the request. `waits` begins the message if the child has not
-   * started because the node has not caught up. `lost` is the message if the child fails before it answers.
+   * The messages that the supervisor uses if it has to refuse the request. `waits` is the start of the
+   * message when the child is not running yet, because the node is still recovering its store. `lost` is the
+   * whole message when the child fails before it answers.
    */
   readonly words: { readonly waits: string; readonly lost: string };
 };
 
 // Supervisor → children, who also receive `PublishRefused`.
-/** This node leads and has stored a new version. The children hear of it before any other actor does. */
+/**
+ * This node is the leader and has stored a new version. The supervisor tells the children from other layers
+ * before it tells its own actors.
+ */
 type VersionTaken = {
   readonly type: 'version.taken';
   readonly before: Membership | null;
@@ -64,7 +76,8 @@ type VersionTaken = {
 };
 /**
  * A new version has changed this node's values of the params in `names`, or asks the node to retry its apps.
- * The children get this event after all other actors have heard of the version.
+ * The children from other layers get this event last, after the supervisor has told its own actors about the
+ * version.
  */
 type ValuesChanged = {
   readonly type: 'values.changed';
@@ -77,7 +90,7 @@ export type ChildNews = VersionTaken | ValuesChanged | PublishRefused;
 /** The answer to a `child.request`. */
 export type ChildSettled = { readonly type: 'child.settled' } & Omit<RequestSettled, 'type'>;
 /**
- * Events for operators. The node logs them without interpreting them, and the supervisor emits them one by
- * one.
+ * A child passes events for operators to the supervisor, which emits them one by one. The node logs them
+ * without interpreting them.
  */
 export type ChildHappened = { readonly type: 'child.happened'; readonly events: readonly AnyOperatorEvent[] };

@@ -1,15 +1,15 @@
 /**
- * How a machine gets rid of a child that may have failed, and what the log learns of the failure.
+ * Stops a child actor that may have failed, and logs its failure.
  *
  * XState keeps a failed child until its parent stops it, so a child is always stopped before it is replaced.
  * The error is logged as part of stopping, so that no transition can forget to log it. An error message can
- * quote an actor's input, so it is left out for actors that hold secrets in plain text.
+ * quote an actor's input, so the message is left out for actors that hold secrets in plain text.
  */
 import type { AnyActorRef, AnyEventObject } from 'xstate';
 import { errorClass, errorText, isError, printable } from '../src/node/protocol/index.ts';
 import { orphansOf } from './orphans.ts';
 
-/** The fields of the log's line about a failed actor. */
+/** The fields of the log entry about a failed actor. */
 export type ActorFailure = {
   readonly actor: string;
   /** The error's class. */
@@ -28,9 +28,9 @@ interface Queue {
 interface StopOptions {
   /** The child's name in the log. Default: its id. */
   readonly name?: string;
-  /** The child holds secrets in plain text. */
+  /** True if the child holds secrets in plain text. Its error message is then left out of the log. */
   readonly holdsSecrets?: boolean;
-  /** Leave the failed child's own children running, because something else ends them. */
+  /** Do not stop the children of the failed child. Use this when something else will end them. */
   readonly keepsOrphans?: boolean;
 }
 
@@ -40,7 +40,8 @@ const frame = /^ {4}at .*(:\d+:\d+\)?|\((<anonymous>|native|index \d+)\))$/;
 
 // g[impl membership.supervision] g[impl membership.failure-logged]
 /**
- * Stops the child `id`. If it has failed, logs its error, and stops the children that it has left running.
+ * Stops the child `id`. If the child has failed, this also logs its error and stops its own children, which
+ * XState would leave running.
  */
 export function stopChild(enqueue: Queue, parent: AnyActorRef, id: string, options: StopOptions = {}): void {
   logIfFailed(enqueue, parent, id, options);
@@ -50,8 +51,9 @@ export function stopChild(enqueue: Queue, parent: AnyActorRef, id: string, optio
 }
 
 /**
- * The failed actors that have been logged, so that no failure is logged twice. When a failure makes the node
- * give up, it is logged at once, but the failed child is stopped only later, when the node starts afresh.
+ * The failed actors whose failure has been logged, so that it is not logged twice. That could happen when a
+ * failure makes the supervisor give up. The failure is logged at once, and would be logged again when the
+ * child is stopped during the later restart.
  */
 const logged = new WeakSet<AnyActorRef>();
 
@@ -67,11 +69,15 @@ export function logIfFailed(
   enqueue({ type: 'logFailure', params: actorFailure(name, child.getSnapshot().error, holdsSecrets) });
 }
 
-/** The action `logFailure` of a machine that a program runs outside a node, where there is no log. */
+/**
+ * The default for the action `logFailure`. It does nothing, because a machine that runs outside a node has no
+ * log.
+ */
 export function withoutLog(_args: unknown, _failure: ActorFailure): void {}
 
 export function actorFailure(actor: string, thrown: unknown, holdsSecrets = false): ActorFailure {
-  // A thrown object that is not an `Error` may not even be convertible to a string.
+  // Use the text only of errors and primitive values. Any other thrown object may not be convertible to a
+  // string.
   const hasText = isError(thrown) || typeof thrown !== 'object';
   const mayQuote = hasText && !holdsSecrets;
   return {
@@ -83,10 +89,11 @@ export function actorFailure(actor: string, thrown: unknown, holdsSecrets = fals
 }
 
 /**
- * Returns the frames of an error's stack, without any text of its message. A stack begins with the message,
- * whose lines may look like frames, and a library may append the error's cause. So only the frames that
- * directly follow the message are taken. If the message was changed after the stack was captured, the frames
- * cannot be located, and none are returned.
+ * Returns the frames of an error's stack trace, without any text of the error's message.
+ *
+ * A stack trace begins with the message, whose lines may look like frames, and a library may append the
+ * error's cause at the end. So only the frames that directly follow the message are taken. If the message was
+ * changed after the trace was captured, the frames cannot be located, and none are returned.
  */
 function framesOf(error: Error): readonly string[] {
   const [stack, message] = [String(error.stack), String(error.message)];

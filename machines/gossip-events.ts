@@ -23,8 +23,9 @@ export interface TreeInput {
 }
 
 /**
- * Tells the broadcast tree not to request the payload with this hash for `forMs`, because it was refused.
- * `forMs` is null for a parked payload, which is already stored and is never requested again.
+ * Tells the broadcast tree that the payload with this hash was refused, so that it does not request that
+ * payload from peers for `forMs`. `forMs` is null if the payload was parked for later. The store already has
+ * such a payload, so it is never requested again.
  */
 export type PayloadRefused = {
   readonly type: 'payload.refused';
@@ -34,7 +35,10 @@ export type PayloadRefused = {
 
 export type ToTree = Exclude<TreeEvent, Pick<PayloadRefused, 'type'>> | PayloadRefused;
 
-/** Events from the supervisor: opened and closed links, and the results of judging payloads. */
+/**
+ * The events that the supervisor and the links actor send to the broadcast tree: links that have opened or
+ * closed, and verdicts on received payloads.
+ */
 export type SupervisorToTree = Exclude<
   ToTree,
   { type: 'link.greeted' | 'link.heard' | 'patch.unreadable' | 'refusal.forgotten' | `${string}.due` }
@@ -55,16 +59,16 @@ export type ReportsHeard = {
   readonly message: ReportsMessage;
 };
 
-/**
- * The events that the reports actor gets from other actors: changes of links, and of the facts that the node
- * reports.
- */
-/** The peer's hello was refused, because its program is too old. */
+/** This node has refused a peer's hello, because the peer runs a release of Grove that is too old. */
 export interface PeerTooOld {
   readonly type: 'peer.too-old';
   readonly fingerprint: string;
 }
 
+/**
+ * The events that the reports actor gets from other actors. They tell it when links open or close, and when
+ * a fact in this node's report changes.
+ */
 export type ToReports =
   | LinkEnded
   | PeerTooOld

@@ -9,7 +9,9 @@ interface GroveEventShapes {
   'grove.payload-received': { peer_fp: string; seq: number };
   /** A payload is stored and in force. */
   'grove.payload-applied': { seq: number; params_changed: readonly string[]; members_changed: boolean };
-  /** A payload that came over a link was refused or parked. */
+  /**
+   * A payload from a peer was refused, or was parked for later because its date or `seq` is too far ahead.
+   */
   'grove.payload-rejected': { peer_fp: string; reason: string };
   /** A change an operator asked for was refused. */
   'grove.publish-rejected': { reason: string; current_bytes?: number; cap_bytes?: number };
@@ -21,27 +23,27 @@ interface GroveEventShapes {
   'grove.member-revoked': { fp: string };
   /** The leader signed two payloads under one number. */
   'grove.fork-detected': { seq: number; hashes: readonly string[]; peer_fp: string };
-  /** Two processes use one key. */
+  /** Two processes use the same node key, for example because a machine was cloned. */
   'grove.identity-conflict': { fp: string };
   /** The leader asked this node to retry its failed apps. */
   'grove.retry-asked': { seq: number; app: string | null; param: string | null };
   /** The leader asked this node to restart an app. */
   'grove.restart-asked': { seq: number; app: string };
-  /** The leader asked this node to end the hold of an app. */
+  /** The leader asked this node to resume an app whose changes and repairs were on hold. */
   'grove.resume-asked': { seq: number; app: string };
   /**
-   * The program that embeds this node has refused the values of a config. The program's reason may quote a
-   * value, so it is written only to the log.
+   * The program that embeds this node has refused new values for its configuration. The program's reason may
+   * quote a value, so the reason goes only to the log and not into this event.
    */
   'grove.config-refused': { app: string; params: readonly string[] };
   /**
-   * This node leads and was restored from a backup. A member has now sent it a newer payload, which this node
-   * had published after that backup.
+   * This node is the leader and was restored from a backup. A member has now sent back a newer payload, which
+   * this node had published after the backup was made.
    */
   'grove.leader-state-recovered': { seq: number };
   /**
-   * Another member now leads the grove. `set_aside` counts the payloads that were in force here but are
-   * missing from the new leader's history.
+   * Another member now leads the grove. `set_aside` counts the payloads that this node had applied but that
+   * are missing from the new leader's history.
    */
   'grove.leader-replaced': { leader_fp: string; old_leader_fp: string; seq: number; set_aside: number };
   /** This node became a member. */
@@ -51,17 +53,19 @@ interface GroveEventShapes {
   /** A payload could not be written; the previous one stays in force. */
   'grove.store-degraded': { detail: string };
   /**
-   * Parts of the stored grove were damaged when the node started. `lost_seq` is the number of a lost payload,
-   * which members have to send again.
+   * When the node started, it found and repaired damage in these `parts` of its stored grove. If a payload
+   * was lost, `lost_seq` is its number, and other members have to send it again.
    */
   'grove.store-repaired': { parts: readonly string[]; seq: number; lost_seq: number | null };
   /** The database was damaged, and was made anew from the node's recovery file. */
   'grove.store-healed': { detail: string };
-  /** Writing works again. */
+  /** A payload has been stored after earlier writes had failed. */
   'grove.store-recovered': Record<never, never>;
 }
 
-/** An event of the node, or of another layer. */
+/**
+ * Any event for operators, whether it comes from the node itself or from a layer above it, such as the apps.
+ */
 export interface AnyOperatorEvent {
   readonly type: string;
   readonly actor?: RequestActor;

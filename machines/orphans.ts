@@ -15,8 +15,8 @@ export function orphansOf(parent: AnyActorRef, id: string): readonly AnyActorRef
 }
 
 /**
- * Stops an actor whose parent is not a statechart. If the actor has failed, stops the descendants that it has
- * left running.
+ * Stops an actor whose parent is not a statechart. If the actor has already failed, this stops its
+ * descendants instead, because XState leaves them running.
  */
 export function stopWithOrphans(actor: AnyActorRef): void {
   const { status, children = {} } = actor.getSnapshot();

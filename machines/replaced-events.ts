@@ -1,6 +1,7 @@
 /**
- * The events of the `replaced` actor. When a payload is discarded, for example by a change of leader, that
- * actor tells the leader, so that lost changes are noticed.
+ * The events of the `replaced` actor. A payload that this node has applied may later be discarded, for
+ * example after a change of leader. The `replaced` actor then tells the leader, so that the lost changes are
+ * noticed.
  */
 import type { ReplacedMessage, SetAsideMessage } from '../src/node/protocol/types.ts';
 import type { GroveEvent } from './grove-events.ts';
@@ -21,19 +22,22 @@ export function concernsReplaced(event: GroveEvent): event is ReplacedNews {
 }
 
 /**
- * A peer has sent a message about a discarded payload: a member's claim that the payload was replaced, the
- * leader's verdict on such a claim, or the payload itself.
+ * A peer has sent a message about a discarded payload. It is one of three things: a member's claim that the
+ * payload was discarded, the leader's answer to such a claim, or the payload itself.
  */
 type ReplacedHeard = {
   readonly type: 'replaced.heard';
   readonly linkId: string;
   readonly message: ReplacedMessage | SetAsideMessage;
 };
-/** The operator has dismissed the problem that reported a version's changes as lost. */
+/**
+ * The node had reported a problem because the changes of a discarded version were lost. The operator has now
+ * dismissed that problem.
+ */
 type ReplacedDismissed = { readonly type: 'replaced.dismissed' };
 /**
- * The actor's timer has fired. It is time to tell the leader, for the first time or again, which payloads
- * were replaced on this node.
+ * The actor's timer has fired. It is time to tell the leader which of this node's payloads were discarded, or
+ * to repeat that message.
  */
 type ClaimsDue = { readonly type: 'claims.due' };
 

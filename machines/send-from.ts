@@ -1,6 +1,6 @@
 /**
- * Sends an event so that the inspector can show its sender. XState itself knows the sender only when a
- * statechart uses `sendTo`.
+ * Sends an event in such a way that the inspector can show who sent it. XState records the sender only for
+ * events that a statechart sends with `sendTo`.
  */
 import type { AnyActorRef, EventObject, InspectionEvent } from 'xstate';
 
@@ -23,8 +23,8 @@ export function sendFrom<Event extends EventObject>(
 }
 
 /**
- * If an inspected event is the one that `sendFrom` is sending right now, adds its sender. Call this
- * synchronously from the inspector's callback.
+ * Adds the sender to an XState inspection event, if it is about the event that `sendFrom` is sending right
+ * now. Call this synchronously from the inspector's callback.
  */
 export function withSender(inspected: InspectionEvent): InspectionEvent {
   if (inspected.type !== '@xstate.event' || inspected.event !== sending?.event) return inspected;

@@ -1,8 +1,9 @@
 /**
- * What a step returns, and the helpers with which the steps of all machines are written and combined. They
- * know nothing of XState.
+ * The result type of a step, and helpers for writing and combining steps. All machines use them, and they do
+ * not depend on XState.
  *
- * A step is a pure function from a context and an event to changes of the context and a list of effects.
+ * A step is a pure function that takes a context and an event, and returns changes to the context and a list
+ * of effects.
  */
 export interface Step<Context, Effect> {
   readonly changes: Partial<Context>;
@@ -20,12 +21,12 @@ export function hasChanges(changes: object): boolean {
   return false;
 }
 
-/** A step without effects. */
+/** Builds the result of a step that only changes the context, and has no effects. */
 export function changing<Context>(changes: Partial<NoInfer<Context>>): Step<Context, never> {
   return { changes, effects: [] };
 }
 
-/** A step that leaves the context as it is. */
+/** Builds the result of a step that only has effects, and does not change the context. */
 export function sending<Context, Effect>(...effects: NoInfer<Effect>[]): Step<Context, Effect> {
   return { changes: {}, effects };
 }
@@ -42,7 +43,8 @@ export function together<Context, Effect>(...steps: readonly Step<Context, Effec
 }
 
 /**
- * Combines steps that build on each other: each gets the event, and the context that the earlier ones left.
+ * Combines steps that build on each other. Each step gets the same event, and sees the context with the
+ * changes of the steps before it.
  */
 export function chain<Context, Event, Changed, Effect>(
   ...steps: readonly ((context: Context, event: Event) => Step<Changed, Effect>)[]

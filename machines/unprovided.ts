@@ -1,7 +1,7 @@
 /**
- * Placeholders for the actors and actions that a machine names, and that the code which creates the actor
- * system has to provide. A placeholder throws when it is used, because XState would otherwise ignore the
- * missing implementation silently.
+ * Placeholders for the actors and actions that do IO. A machine only names them, and the code that creates
+ * the actor system has to provide the real ones. A placeholder throws when it is used, because XState would
+ * silently ignore a missing implementation.
  */
 import {
   type ActorLogic,
@@ -21,7 +21,10 @@ export function unprovidedActor<
   });
 }
 
-/** Actor logic that is not a statechart. A machine can start it without knowing the type of its snapshot. */
+/**
+ * The type of actor logic that is not a statechart. A machine that starts such an actor needs only the types
+ * of its input and events, and not the type of its snapshot.
+ */
 export interface PlainLogic<Input, Received extends EventObject>
   extends ActorLogic<Snapshot<unknown>, Received, Input> {}
 
@@ -32,7 +35,7 @@ export function unprovidedLogic<Input extends NonReducibleUnknown, Received exte
   return unprovidedActor<Input, Received>(name) as AnyActorLogic;
 }
 
-/** A placeholder for an action that finishes within one step and answers the machine with an event. */
+/** A placeholder for a synchronous action that sends its result back to the machine as an event. */
 export function unprovidedAction<Params>(name: string): (args: unknown, params: Params) => void {
   return () => {
     throw new Error(`action "${name}" was not provided`);

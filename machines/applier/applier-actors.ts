@@ -7,8 +7,10 @@ import type { AbortReason, VersionId, VersionMessage } from '../../src/node/prot
 import type { Committed, Membership, RefusedHash } from '../events.ts';
 
 /**
- * A received payload that waits to be judged, with its sender. `linkId` and `boot` are null if the payload
- * does not come from a link, because it was parked earlier and has been read back from the store.
+ * A received payload that waits in the applier's queue, together with its sender.
+ *
+ * A payload can also come from the store, where it was parked because its date or `seq` was too far ahead.
+ * Such a payload has no link, so `linkId` and `boot` are null.
  */
 export interface QueuedCandidate {
   readonly linkId: string | null;
@@ -21,8 +23,8 @@ export interface QueuedCandidate {
    */
   readonly acceptedBy?: string;
   /**
-   * Set once operators have had the event about this payload's arrival. That event is sent early if the first
-   * attempt to store the payload fails.
+   * True once operators have been sent the event that says that this payload has arrived. Normally that
+   * happens after the payload is stored, but it happens earlier if the first write fails.
    */
   readonly receiptTold?: boolean;
 }
@@ -31,18 +33,21 @@ export interface VerifyInput {
   readonly message: VersionMessage;
   /** The key to check the signature with, 64 hex digits. */
   readonly leaderKey: string;
-  /** The keys from which a valid chain of leaders may start. */
+  /**
+   * The keys that this node already trusts: the founder's and the recovery key. The payload's chain of
+   * leaders must start from one of them.
+   */
   readonly pins: TermsPins;
   /**
-   * The payload in force, or null while the node is joining. Peers have that payload too, so the new one can
-   * be forwarded to them as a patch against it.
+   * The version in force, or null while the node is joining. Peers have that version too, so the new payload
+   * can be forwarded to them as a patch against it.
    */
   readonly previous: VersionId | null;
 }
 
 /**
- * The result of verifying a received payload. It also carries what the applier needs to judge the payload but
- * cannot read itself: the time, and the lowest version that rollback protection allows.
+ * The result of verifying a received payload. The applier does no IO, so this event also brings two other
+ * facts that it needs for its verdict: the time, and the lowest version that rollback protection allows.
  */
 export interface CandidateVerified {
   readonly type: 'candidate.verified';
@@ -55,16 +60,16 @@ export interface CandidateVerified {
   /** Wall clock, milliseconds since the epoch. */
   readonly now: number;
   /**
-   * The wall-clock time of the node's start plus the time elapsed since, so setting the clock does not affect
-   * it. Defaults to `now`.
+   * The current time on a steady clock: the wall-clock time at which the node started, plus the time elapsed
+   * since. Setting the system clock does not affect it. Defaults to `now`.
    */
   readonly steadyNow?: number;
   /**
-   * If this node was in the payload's grove before and left it, the highest `seq` that it had there.
-   * Otherwise 0.
+   * Rollback protection for a node that has left this grove before: the highest `seq` that the node had when
+   * it left. It is 0 if the node has never left this grove.
    */
   readonly floorSeq: number;
-  /** The chain of leaders' terms that `floorSeq` belongs to. */
+  /** The term chain (the history of leaders) of the version that has the number `floorSeq`. */
   readonly floorTermChain?: string;
 }
 
@@ -83,7 +88,8 @@ export interface PayloadStored extends Committed {
 export type StoreDone = PayloadStored | { readonly type: 'store.failed'; readonly detail: string };
 
 /**
- * What the applier stores besides the current payload: parked and refused payloads, and evidence of forks.
+ * A request to store something other than the current payload: a payload that is parked for later, the hash
+ * of a refused payload, or the evidence of a fork.
  */
 export type KeepInput =
   | {
@@ -96,15 +102,20 @@ export type KeepInput =
   | { readonly kind: 'evidence'; readonly versions: readonly VersionId[]; readonly fingerprint: string };
 export type KeepDone = { readonly type: 'kept' } | { readonly type: 'keep.failed'; readonly detail: string };
 
-/** Parked payloads, read back to be judged again. */
+/**
+ * The parked payloads, whose date or `seq` was too far ahead. They have been read from the store so that the
+ * applier can check whether they are acceptable now.
+ */
 export type ParkedRead = { readonly type: 'parked.read'; readonly candidates: readonly QueuedCandidate[] };
 
 export interface ApplierInput {
   readonly ownFingerprint: string;
   readonly membership: Membership | null;
-  /** The hashes of payloads that this node has refused although the leader had signed them. */
+  /**
+   * The hashes of correctly signed payloads that this node has refused. Further copies of them are ignored.
+   */
   readonly refused: readonly RefusedHash[];
   readonly strictTimestampWindow: boolean;
-  /** Default: the protocol's limits. */
+  /** The limits that a payload must stay within. Defaults to the protocol's limits. */
   readonly limits?: PayloadLimits | undefined;
 }

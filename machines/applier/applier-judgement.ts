@@ -1,6 +1,6 @@
 /**
- * The rules behind the applier's guards and actions: how a candidate compares with the stored payload, and
- * what is reported about it.
+ * The rules behind the applier's guards and actions: how a received payload compares with the stored payload,
+ * and what is reported about the result.
  */
 import {
   type CandidateVerdict,
@@ -57,15 +57,15 @@ export function holdingOf(own: OwnPlace): Holding {
   };
 }
 
-/** The outcome of a candidate that was rejected before verification. */
+/** Converts the verdict of the cheap first checks into an outcome, for a payload that did not pass them. */
 export function screenedOutcome(verdict: Exclude<CandidateVerdict, { kind: 'verify' }>): CandidateOutcome {
   if (verdict.kind === 'refuse') return { kind: 'refused', reason: verdict.reason, detail: verdict.detail };
   return { kind: verdict.kind, seq: verdict.seq };
 }
 
 /**
- * Turns the verdict on a verified payload into the outcome that is sent to the link that delivered it. Null
- * if the payload is applied.
+ * Converts the verdict on a verified payload into an outcome, which is sent to the link that delivered the
+ * payload. Returns null if the payload is applied.
  */
 export function verdictOutcome(verdict: VerifiedVerdict): CandidateOutcome | null {
   switch (verdict.kind) {
@@ -143,7 +143,10 @@ export const jumpGivenUp: Refusal = {
   message: 'the node left its grove before the version was applied',
 };
 
-/** Why a payload that the operator accepted was nevertheless not applied. Null if it was applied. */
+/**
+ * An operator has asked to apply a payload whose `seq` jumps too far ahead. Returns the refusal to answer
+ * with if the payload was not applied after all, or null if it was applied.
+ */
 export function jumpRefusal(
   outcome: CandidateOutcome | null,
   verdict: VerifiedVerdict | null,
@@ -162,7 +165,7 @@ export function jumpRefusal(
   return { code: 'requirements_invalid', message: `the version cannot be applied: ${detail}` };
 }
 
-/** Runs the cheap checks on a received payload, which need neither its hash nor a verified signature. */
+/** Runs the cheap first checks on a received payload. They do not hash it or verify its signature. */
 export function screen(own: OwnPlace, message: VersionMessage): CandidateVerdict {
   return judgeCandidate(holdingOf(own), message);
 }

@@ -1,6 +1,6 @@
 /**
- * The steps of the applier: pure functions from the context and an event to changes of the context and events
- * for other actors.
+ * The steps of the applier. Each is a pure function that takes the context and an event, and returns changes
+ * to the context and events for other actors.
  */
 import {
   candidateQueueMax,
@@ -39,8 +39,8 @@ export function queueCandidate({ queue }: ApplierContext, arrival: Candidate): A
 }
 
 /**
- * Makes an arriving payload the candidate at once. It can bypass the queue, which is always empty in the
- * state `idle`.
+ * Starts judging a payload that has just arrived, without queueing it. This keeps the order of payloads,
+ * because the step runs only in the state `idle`, where the queue is empty.
  */
 export function takeArrival(context: ApplierContext, arrival: Candidate): ApplierStep {
   const { linkId, fingerprint, boot, message } = arrival;
@@ -67,15 +67,19 @@ export function answerVerdict(context: ApplierContext): ApplierStep {
 }
 
 /**
- * Adopts the membership of the payload that was just stored. The invite's facts (`pin`) are no longer needed,
- * and the payload is removed from the parked ones.
+ * Updates the context after a payload has been stored. It takes the membership from that payload, and removes
+ * the payload from the list of parked ones. It also clears `pin`, which holds facts from the invite that only
+ * a joining node needs.
  */
 export function takeStored({ parked }: ApplierContext, { membership }: PayloadStored): ApplierStep {
   const left = parked.length === 0 ? parked : parked.filter((key) => !key.endsWith(membership.version.hash));
   return changing({ membership, pin: null, parked: left });
 }
 
-/** Adopts a new membership, unless the event was delayed and its membership is older than the current one. */
+/**
+ * Replaces the membership in the context with the one in the event. An event can be delayed, so it is ignored
+ * if its version is older than the current one.
+ */
 export function takeMembership(
   { membership: current }: ApplierContext,
   { membership }: MembershipChanged,
@@ -90,8 +94,8 @@ export function noteFork(context: ApplierContext): ApplierStep {
   if (verdict?.kind !== 'fork' || forks.includes(verdict.version.hash)) return nothing;
   const { fingerprint } = candidateOf(context);
   const hashes = [membership?.version.hash ?? '', verdict.version.hash];
-  // Remember the hashes of both payloads, so that the fork is reported only once. Peers that still have the
-  // losing payload will send it again.
+  // A fork is two payloads with the same `seq`. Remember both hashes, so that this fork is reported only
+  // once, although peers that still have the losing payload will send it again.
   return {
     changes: { forks: [...forks, ...hashes].slice(-forkEvidenceMax) },
     effects: [{ type: 'fork.detected', seq: verdict.version.seq, hashes: hashes.toSorted(), fingerprint }],
@@ -107,8 +111,8 @@ export function noteParked(context: ApplierContext): ApplierStep {
 }
 
 /**
- * An operator has asked to accept a parked payload whose number jumps too far ahead. Refuses that request if
- * no parked payload has the given number.
+ * An operator has asked to apply a payload that was parked because its `seq` jumps too far ahead. This
+ * refuses the request if no parked payload has the `seq` that the operator gave.
  */
 export function answerMissing({ accepting, queue }: ApplierContext): ApplierStep {
   if (accepting === null) return nothing;

@@ -1,6 +1,6 @@
 /**
- * Works out what the dial loop is doing between its periodic checks of the links (rounds), or why it dials
- * nobody. Each possible answer is a state of its chart.
+ * Works out what the dial loop is doing right now: whether it is dialling, and if not, why not. Each possible
+ * answer is a state in the dial loop's chart.
  */
 import { isLinkedWithAll, memoized, missesLinks, worthDialling } from '../../src/node/protocol/index.ts';
 import type { DialContext } from './dial-context.ts';
@@ -10,8 +10,8 @@ export type DialActivity =
 
 // g[impl dial.states]
 /**
- * The result is memoized, because several guards ask about the same context, and a hub's address book has
- * thousands of rows.
+ * Returns what the dial loop is doing. The result is memoized, because several guards ask about the same
+ * context, and a hub's address book has thousands of rows.
  */
 export const activityOf = memoized(findActivity);
 

@@ -1,4 +1,7 @@
-/** Decides when linked peers are sent addresses of members, and which ones. */
+/**
+ * Nodes tell their linked peers at which addresses members can be dialled. This file decides which addresses
+ * are sent, and when.
+ */
 import { choosePeers, linksToAdvertise, peerEntriesOf } from '../../src/node/protocol/index.ts';
 import { changing, nothing } from '../step.ts';
 import type { DialContext, DialStep, UnsentAddresses } from './dial-context.ts';

@@ -1,7 +1,8 @@
 /**
- * One dial attempt: it dials the addresses of one or several peers, each a moment after the previous one, and
- * the first connection wins. Its output is the link, or one error per address. The dial loop uses it for each
- * dial, and the supervisor to join a grove.
+ * One dial attempt. It dials the addresses of one or several peers, each a moment after the previous one, and
+ * the first connection wins. Its output is the new link, or one error for each address.
+ *
+ * The dial loop uses this machine for every dial, and the supervisor uses it to join a grove.
  */
 import { enqueueActions, setup } from 'xstate';
 import type { PeerTarget } from '../../src/node/protocol/dialling/plan-round.ts';
@@ -33,7 +34,7 @@ export interface DialAttemptContext {
 
 interface Winner extends PeerTarget {
   readonly linkId: string;
-  /** The IP address and port that answered, when `address` is a name. */
+  /** If `address` has a host name, this is the IP address and port that answered. */
   readonly reached?: string;
 }
 
@@ -103,7 +104,8 @@ export const dialAttemptMachine = setup({
       enqueue.assign({ failures: [...context.failures, ...unanswered] });
     }),
     // g[impl dial.cancel]
-    // XState stops the children in a final state, but keeps them in the snapshot until `stopChild`.
+    // When a machine reaches a final state, XState stops its children but leaves them in the snapshot. Only
+    // `stopChild` removes them.
     stopAll: enqueueActions(({ context, enqueue }) => {
       for (const { address } of context.targets) enqueue.stopChild(childId(address));
     }),

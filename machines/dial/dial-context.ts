@@ -1,4 +1,7 @@
-/** The dial loop's context, and the type of its steps: changes of the context, and effects to carry out. */
+/**
+ * The dial loop's context, and the type of its steps. A step returns changes to the context, and effects to
+ * carry out.
+ */
 import {
   type Book,
   bookFromRows,
@@ -28,9 +31,9 @@ export interface DialInput {
   /** The fingerprints of the grove's members in ascending order, including this node. */
   readonly members: readonly string[];
   readonly leads: boolean;
-  /** The node is on a metered line. */
+  /** True if the node's Internet connection is metered, so that it should save traffic. */
   readonly metered?: boolean | undefined;
-  /** The address book as it was saved, with the rows of former members. */
+  /** The address book as it was saved. It may include rows of former members. */
   readonly rows: readonly SavedRow[];
   readonly ownAddresses: readonly string[];
   readonly listensOnLoopback: boolean;
@@ -48,7 +51,7 @@ export interface UnsentAddresses {
 
 export interface DialContext {
   readonly fingerprint: string;
-  /** The grove's members, ourselves included. */
+  /** The fingerprints of the grove's members, including this node. */
   readonly members: readonly string[];
   /** This node leads the grove. */
   readonly leads: boolean;
@@ -60,19 +63,20 @@ export interface DialContext {
    */
   readonly unlisted: Book;
   /**
-   * The addresses of removed members and other old addresses, newest first. A node that has lost contact with
-   * its grove asks at them for the current payload.
+   * Fallback addresses, newest first: those of removed members, and other addresses that once led into the
+   * grove. If the node loses contact with its grove, it connects to them and asks for the current payload.
    */
   readonly waysIn: readonly WayIn[];
   /**
-   * A sweep is one pass in which the node asks at the addresses in `waysIn`. These are the number of sweeps
-   * since the node lost contact with its grove, and the pause before the next one.
+   * A node that has lost contact with its grove goes through its fallback addresses (`waysIn`) again and
+   * again. One such pass is a sweep. `sweeps` counts the sweeps since contact was lost, and `sweepMs` is the
+   * pause before the next one.
    */
   readonly sweeps: number;
   readonly sweepMs: number;
   /**
-   * The random generator for the pauses between sweeps. It is separate from `random`, so that sweeps do not
-   * affect which members the node picks to dial.
+   * The random generator for the pauses between sweeps, the passes over the fallback addresses. It is
+   * separate from `random`, so that sweeps do not affect which members the node picks to dial.
    */
   readonly sweepRandom: RandomState;
   /** The ids of the open links, by the peer's fingerprint. A peer without a link has no entry. */
@@ -83,52 +87,59 @@ export interface DialContext {
   readonly random: RandomState;
   /** The time until the next round, in which the loop counts its links and dials if some are missing. */
   readonly roundMs: number;
-  /** True while more peers are waiting to be dialled than the limit of parallel dials allows. */
+  /**
+   * True while some members are waiting to be dialled, because the limit of parallel dials has been reached.
+   */
   readonly more: boolean;
   readonly unverifiedLeft: number;
   /**
-   * The allowance for failed dials: how many more addresses may fail before the node dials less, to save
-   * traffic. It is negative when the allowance is overdrawn.
+   * The allowance for failed dials, which limits the traffic that they cause. Each address that fails takes
+   * one from it, and the node dials less once it is used up. It can become negative.
    */
   readonly failedDialsLeft: number;
-  /** Rounds since `failedDialsLeft` last grew. */
+  /** The number of rounds (periodic checks of the links) since `failedDialsLeft` was last increased. */
   readonly roundsSinceAllowance: number;
-  /** The number of rounds since a new report from the leader last arrived. */
+  /** The number of rounds (periodic checks of the links) since a new report from the leader last arrived. */
   readonly roundsUnheard: number;
   /**
-   * True if the node cannot be sure that its links lead to the leader: no report from the leader has arrived
-   * since the node started, or since a link broke.
+   * True if the node cannot be sure that its links connect it to the leader. That is the case after a start,
+   * after a link has broken, and after the node's hub was removed. The next report from the leader clears the
+   * flag.
    */
   readonly isInDoubt: boolean;
   /**
-   * True once a member has dialled this node without an earlier dial in the other direction having opened the
-   * NAT. It shows that this node can be reached from outside.
+   * True once another member has dialled this node, which shows that this node can be reached from outside.
+   * It does not count if this node had dialled that member before, because that dial may have opened the NAT.
    */
   readonly wasDialled: boolean;
   readonly isProbing: boolean;
-  /** The link count that this node last sent to its peers. */
+  /** A node tells its peers how many links it has. This is the number that it sent last. */
   readonly linksAdvertised: number;
   /**
-   * For each peer, how many addresses from its `peers` messages have been examined since the last round. The
-   * count limits the work that one peer can cause.
+   * For each peer, how many addresses this node has read from that peer's `peers` messages in the current
+   * round. The number is capped, which limits the work that one peer can cause.
    */
   readonly hintsLooked: Readonly<Record<string, number>>;
-  /** Rows that changed since the book was last saved. */
+  /** The fingerprints of the address book's rows that have changed since the book was last saved. */
   readonly unsaved: readonly string[];
   readonly roundsSinceAdvertisement: number;
   /**
-   * From time to time the node trades a link: it dials another member, and then closes one of its old links.
-   * This is the number of rounds until the next trade. A failed trade is repeated in the next round.
+   * From time to time the node trades one link for another: it dials a new member, and then closes one of its
+   * old links. This is the number of rounds until the next trade. If the dial fails, the trade is tried again
+   * in the next round.
    */
   readonly roundsToTrade: number;
   /** The address changes that wait to be sent to linked peers, or null if there are none. */
   readonly unsent: UnsentAddresses | null;
   /**
-   * The fingerprint of the leader that this node is replacing, while its takeover waits for members. Null at
-   * other times.
+   * Set while this node is taking over as leader and is looking for members to link with. The value is the
+   * fingerprint of the old leader. Null at other times.
    */
   readonly replacing: string | null;
-  /** The latest timestamp that an event carried, RFC 3339 UTC. */
+  /**
+   * The dial loop's idea of the current time: the latest timestamp that it has seen in an event, in RFC 3339
+   * UTC.
+   */
   readonly at: string;
 }
 
@@ -141,8 +152,8 @@ export type DialEffect =
   | { readonly do: 'await-acceptance'; readonly fingerprint: string }
   | { readonly do: 'stop-waiting'; readonly fingerprint: string }
   /**
-   * Dials these members, or any members that are due if `fingerprints` is null. It is ignored while the node
-   * suspects that it was revoked.
+   * Asks the loop to dial these members if links are missing. If `fingerprints` is null, the loop chooses the
+   * members itself. The request is ignored while peers say that this node is revoked.
    */
   | { readonly do: 'want'; readonly fingerprints: readonly string[] | null }
   | { readonly do: 'save-later' | 'save-never' | 'advertise-later' | 'want-round' | 'stop-probe' }
@@ -181,8 +192,8 @@ export function initialDialContext(input: DialInput): DialContext {
     linksAdvertised: 1,
     hintsLooked: {},
     unsaved: [],
-    // Start the counter at its limit, so that the first round sends peers the full address list. Peers that
-    // linked before that round were sent no addresses.
+    // Start the counter at its limit, so that the first round sends the full address list to all peers. This
+    // is needed because a peer that links before the first round gets no addresses when it links.
     roundsSinceAdvertisement: roundsBetweenAdvertisements,
     roundsToTrade: 0,
     unsent: null,
@@ -192,8 +203,8 @@ export function initialDialContext(input: DialInput): DialContext {
 }
 
 /**
- * Marks rows of the address book as unsaved. The first unsaved row starts a timer, at whose end all of them
- * are saved together.
+ * Marks rows of the address book as unsaved. The first unsaved row starts a timer, and all unsaved rows are
+ * saved together when it fires.
  */
 export function remember(context: DialContext, fingerprints: readonly string[]): DialStep {
   const unsaved = [...new Set([...context.unsaved, ...fingerprints])];
@@ -211,7 +222,8 @@ export function saveBook(context: DialContext): DialStep {
 }
 
 /**
- * Groups the targets into one address-book row for each node, and keeps the order of that node's addresses.
+ * Converts a list of addresses into rows for the address book, one row for each node. A node's addresses keep
+ * their order.
  */
 export function configuredRows(targets: readonly PeerTarget[]): readonly SavedRow[] {
   return [...groupedBy(targets, ({ fingerprint }) => fingerprint)].map(([fingerprint, ofNode]) => {

@@ -6,8 +6,8 @@ import type { DialTimings } from '../../src/node/protocol/index.ts';
 
 export const dialDelays = {
   /**
-   * The mean time between two rounds, in which the loop counts its links and dials if some are missing. The
-   * jitter is a fifth either way.
+   * The mean time between two rounds. In each round the loop counts its links, and dials if some are missing.
+   * The jitter is up to 20% in either direction.
    */
   roundInterval: 30_000,
   /**
@@ -15,34 +15,34 @@ export const dialDelays = {
    * next one starts at once.
    */
   raceStagger: 250,
-  /** An attempt without a link after this time has failed. */
+  /** A dial attempt fails if it has not opened a link within this time. */
   attemptTimeout: 15_000,
   /** After the handshake, a peer has this long to accept the link by sending its first message. */
   acceptanceTimeout: 10_000,
-  /** Longest back-off after one failure; doubles with each further failure. */
+  /** The longest back-off after a member's first failed dial. It doubles with each further failure. */
   restBase: 1_000,
-  /**
-   * The longest back-off, after any number of failures, for a member that is likely to be reachable by a
-   * dial.
-   */
+  /** The cap on the back-off for a member that is likely to answer dials, however many dials have failed. */
   restMax: 300_000,
   /**
-   * While a node is out of touch with its leader, this shorter limit applies to the back-off of the members
-   * that it reached most recently.
+   * A lower cap on the back-off, used while the node has no known route to the leader. It applies to the
+   * members that answered a dial most recently, which are usually the node's hubs.
    */
   restAloneMax: 30_000,
-  /** Longest back-off for a member that never answered. */
+  /**
+   * The cap on the back-off for a member that has never answered a dial and is unlikely to, for example
+   * because it is behind NAT.
+   */
   restSilentMax: 86_400_000,
-  /** Time between two rounds while peers report that this node is revoked. */
+  /** While peers say that this node is revoked, the loop dials only at this interval. */
   suspectedInterval: 600_000,
   /**
-   * A node that has lost contact with its grove repeatedly asks at old addresses for the current payload.
-   * This is the longest pause between two such sweeps.
+   * A node that has lost contact with its grove goes through its old addresses again and again, and asks
+   * whoever answers for the current payload. This is the longest pause between two such passes (sweeps).
    */
   sweepInterval: 30_000,
   /** Changes of the address book are saved together, this long after the first change. */
   saveBookDelay: 60_000,
-  /** Address changes within this time are sent to linked peers together. */
+  /** Address changes are collected for this long, and then sent to the linked peers in one message. */
   advertiseDelay: 2_000,
 };
 
@@ -53,8 +53,9 @@ export const dialTimings: DialTimings = {
 };
 
 /**
- * The timings of the sweeps in which a node asks at old addresses for the current payload. The first sweep
- * waits a second or two, so that ordinary dials can succeed first.
+ * The pauses between sweeps. In a sweep, a node that has lost contact with its grove connects to old
+ * addresses and asks for the current payload. The first sweep waits a second or two, so that ordinary dials
+ * can succeed first.
  */
 export const sweepTimings: DialTimings = {
   ...dialTimings,

@@ -11,9 +11,9 @@ export interface AddressFailure {
   readonly kind: string;
   /** The application close code the peer gave, when it gave one. */
   readonly code: number | null;
-  /** A printable error message with the operator's next step. */
+  /** A printable error message that tells the operator what to do next. */
   readonly detail: string;
-  /** Set if the node that answered at this address is this node itself. */
+  /** Set if the dial reached this node itself, which means that the address is one of its own. */
   readonly isOwnAddress?: true;
 }
 
@@ -39,16 +39,16 @@ export type LinkUp = {
   readonly address: string;
   readonly direction: 'inbound' | 'outbound';
   /**
-   * True if the peer has a newer payload than this node. The dial loop gets `members.changed` once this node
-   * has stored a new payload.
+   * True if the peer has a newer payload than this node. The dial loop then holds back further dials until it
+   * gets `members.changed`, which is sent once this node has stored a new payload.
    */
   readonly isAhead?: boolean;
   /** RFC 3339 UTC. */
   readonly at: string;
 };
 /**
- * A link has closed, or a dialled link was never accepted. This event is sent once for each link. `error` is
- * true if the link did not close in an orderly way.
+ * A link has closed, or a peer has refused a link that this node dialled. This event is sent once for each
+ * link. `error` is true if the link did not close in an orderly way.
  */
 export type LinkDown = {
   readonly type: 'link.down';
@@ -68,13 +68,19 @@ export type LinkDown = {
   /** RFC 3339 UTC. */
   readonly at?: string;
 };
-/** Addresses heard from a peer. */
+/**
+ * Addresses of members that a peer has sent in a `peers` message. They are only hints, because this node has
+ * not verified them.
+ */
 export type HintsHeard = {
   readonly type: 'hints';
   readonly from: string;
   readonly entries: readonly PeerEntry[];
 };
-/** New addresses from an operator or an invite. They may belong to nodes that only a newer version lists. */
+/**
+ * New addresses from an operator or an invite. Some may belong to nodes that this node does not know as
+ * members yet, because it lacks the version that added them.
+ */
 export type AddressesGiven = { readonly type: 'addresses.told'; readonly rows: readonly SavedRow[] };
 /** The addresses at which this node can be dialled have changed. */
 export type AddressesChanged = {
@@ -84,13 +90,16 @@ export type AddressesChanged = {
 };
 /** The machine slept, or its network changed, so addresses that failed may work now. */
 export type Wake = { readonly type: 'wake' };
-/** Peers report that this node was removed. The loop dials rarely until a peer accepts the node again. */
+/**
+ * While `on` is true, peers say that this node was removed from the grove. The loop then dials only rarely,
+ * until a peer accepts the node again.
+ */
 type RevocationSuspected = { readonly type: 'revocation.suspected'; readonly on: boolean };
 /** Save the changed rows of the address book now, because the node stops or changes groves. */
 type BookFlush = { readonly type: 'book.flush' };
 /**
- * This node is taking over from the leader `replacing`, and wants links to all reachable members first. The
- * same event with `replacing: null` ends the search.
+ * This node is taking over as leader from the node `replacing`. Before it publishes, it wants a link to every
+ * member that it can reach. The same event with `replacing: null` ends that search.
  */
 type MembersSeek = { readonly type: 'members.seek'; readonly replacing: string | null };
 export type ToDialLoop =
@@ -111,19 +120,23 @@ export type LeaderHeard = { readonly type: 'leader.heard' };
 
 // Fetch → dial loop.
 /**
- * A download of files needs a link to another member. None of the linked peers delivers the files, and at
- * least one of those peers does not support files or has timed out.
+ * A download of files is stuck, and asks for a link to another member. It is sent when no linked peer
+ * delivers the files, and at least one peer has timed out or does not support file transfers.
  */
 export type FetchStranded = { readonly type: 'fetch.stranded' };
 
-// Probe address → dial loop.
-/** Whether a new connection from a new source port reached the member at this address. */
+// Probe → dial loop.
+/**
+ * The result of a probe, which tests whether a member can be dialled at this address. A probe opens a new
+ * connection from a new source port.
+ */
 export type AddressProbed = { readonly type: 'address.probed'; readonly isReached: boolean } & PeerTarget;
 
-// Introduction → dial loop.
+// The actor that asks an old address for the current payload → dial loop.
 /**
- * The result of asking at an old address for the current payload: the fingerprint of the node that answered,
- * if any, and how many bytes it sent. A payload in the answer has already gone to the applier.
+ * This node has connected to an old address to ask for the current payload (an introduction), and that
+ * request has ended. The event has the fingerprint of the node that answered, if any, and the number of bytes
+ * received. Any payload in the answer has already gone to the applier.
  */
 export type IntroductionEnded = {
   readonly type: 'introduction.ended';
@@ -134,8 +147,9 @@ export type IntroductionEnded = {
 
 // Dial loop → links; `book.save` goes to the supervisor.
 /**
- * A dial has completed its handshake. The links actor answers with `link.up` once the peer accepts the link,
- * and always with one `link.down` in the end.
+ * A dial has completed its handshake, and the dial loop hands the new link to the links actor. That actor
+ * answers with `link.up` if the peer accepts the link. It always sends one `link.down` when the link ends,
+ * accepted or not.
  */
 export type LinkDialled = {
   readonly type: 'link.dialled';
@@ -145,11 +159,11 @@ export type LinkDialled = {
 };
 /** Close the links to this peer in an orderly way, because the node has more links than it needs. */
 export type LinkRetire = { readonly type: 'link.retire'; readonly fingerprint: string };
-/** Rows of the address book that changed. */
+/** Asks the supervisor to save these changed rows of the address book. */
 export type BookSave = { readonly type: 'book.save'; readonly rows: readonly SavedRow[] };
 /**
- * The addresses to send to peers: each newly linked peer gets `entries`, and the peers that are already
- * linked get `news`.
+ * The addresses that the links actor should send to peers. `entries` is the full list, for each peer that
+ * links from now on. `news` has the changes, for the peers that are already linked.
  */
 export type PeersChanged = {
   readonly type: 'peers.changed';
@@ -160,16 +174,16 @@ export type PeersChanged = {
 export type MembersSought = { readonly type: 'members.sought' };
 export type FromDialLoop = MembersSought | LinkDialled | LinkRetire | BookSave | PeersChanged;
 
-// Address → attempt.
+// The actor that dials one address → its dial attempt.
 /**
- * The handshake is done and showed the right fingerprint. The actor that takes the attempt's output owns the
- * link.
+ * The handshake with this address is done, and the peer has the expected fingerprint. The new link belongs to
+ * whichever actor receives the dial attempt's output.
  */
 type AddressConnected = {
   readonly type: 'address.connected';
   readonly linkId: string;
   readonly address: string;
-  /** The IP address and port that answered, when `address` is a name. */
+  /** If `address` has a host name, this is the IP address and port that answered. */
   readonly reached?: string;
 };
 /** The dial of this address has failed. */

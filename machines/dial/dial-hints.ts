@@ -1,6 +1,6 @@
 /**
- * The dial loop's step for a `peers` message. It learns new addresses, which addresses are known to answer
- * dials, and how many links the sender has.
+ * The dial loop's step for a `peers` message. From such a message the node learns new addresses of members,
+ * which of those addresses answer dials, and how many links the sender has.
  */
 import {
   addHints,
@@ -47,8 +47,8 @@ export function hintsHeard(context: DialContext, { from, entries }: HintsHeard):
     rows.set(fingerprint, { ...row, addresses: known });
     fresh.add(fingerprint);
   }
-  // Only a limited number of addresses is read from each peer in a round. The peer's entry about itself is
-  // read even beyond that limit.
+  // To limit the work that one peer can cause, the node reads a limited number of addresses from that peer in
+  // each round. Beyond that limit, it reads only the peer's entry about itself.
   const read = entries
     .slice(0, peersEntriesMax)
     .filter(({ fingerprint }) => addressesLeft > 0 || fingerprint === from);
@@ -81,7 +81,8 @@ export function hintsHeard(context: DialContext, { from, entries }: HintsHeard):
     isNews(context, { fingerprint, from, misses }, book[fingerprint]),
   );
   const remembered = changed.length === 0 ? nothing : remember(context, changed);
-  // Save a hub's host name at once: after a power loss it may be the node's only way to reach the grove.
+  // If a hub has sent a host name, save it at once. After a power loss, that name may be the node's only way
+  // to reach the grove.
   const hasNewName =
     hasAnswered(book[from]) &&
     judged.accepted.some(({ addresses }) => addresses.some((address) => isNamed({ address })));
@@ -94,8 +95,9 @@ export function hintsHeard(context: DialContext, { from, entries }: HintsHeard):
 
 // g[impl hint.links]
 /**
- * Updates a member's row from an entry of a `peers` message. Two facts are accepted only if the member itself
- * sent the entry: how many links it has, and that its line is no longer metered.
+ * Updates a member's row in the address book from an entry of a `peers` message. Two facts are believed only
+ * if the member sent the entry itself (`isThePeer`): how many links it has, and that its connection is no
+ * longer metered.
  */
 function withWordOf(row: BookRow, entry: PeerEntry, isThePeer: boolean): BookRow {
   const named =
@@ -112,7 +114,10 @@ function withWordOf(row: BookRow, entry: PeerEntry, isThePeer: boolean): BookRow
 }
 
 // g[impl hint.when] g[impl hint.routine]
-/** Whether the changed addresses of a linked peer are announced to the other peers. */
+/**
+ * A `peers` message has changed a member's addresses. Decides whether this node passes that change on to its
+ * other peers.
+ */
 function isNews(
   { book, linked, members }: DialContext,
   {
@@ -124,15 +129,15 @@ function isNews(
 ): boolean {
   const before = book[fingerprint];
   if (row === undefined || linked[fingerprint] === undefined) return fingerprint === from;
-  // While this node lacks links, it announces a peer that has just turned out to be reachable by a dial. This
-  // is how the members of one hub learn of a second hub.
+  // If this node is short of links, it tells its peers when it learns that a linked peer can be dialled. This
+  // is how the members of one hub learn that there is a second hub.
   if (misses && isMarkShared(row) && !isMarkShared(before)) return true;
   if (fingerprint !== from) return false;
   const hasMoved = row.addresses.some(
     ({ address }) => !before?.addresses.some((known) => known.address === address),
   );
-  // In a small grove, announce a new address. Also announce an address that was known only as the source of
-  // an inbound link, once the member has confirmed it as its own.
+  // In a small grove, pass on every new address. Also pass on an address once the member confirms that it
+  // listens there, if this node had only seen it as the source address of an inbound link.
   if (members.length <= peersEntriesMax) return hasMoved || sourcesOf(row) < sourcesOf(before);
   return mayAnswer(row) && (hasMoved || (misses && !mayAnswer(before)));
 }

@@ -1,6 +1,7 @@
 /**
- * The dial loop's steps on a hub. The hub tests its peers one at a time with a fresh connection (a probe),
- * and tells the linked members which peers can be dialled.
+ * The dial loop's steps for probing, which only a hub does. A hub tests whether its peers can be dialled, by
+ * opening a fresh connection (a probe) to one peer at a time. It tells all linked members about each peer
+ * that answers.
  */
 import { changeRow, nextProbe, proveAddress } from '../../src/node/protocol/index.ts';
 import { changing, nothing, together } from '../step.ts';

@@ -1,30 +1,34 @@
 /**
  * The steps of the dial loop, which keeps a node linked with its grove.
  *
- * The problem: no server knows where the members are. Most of them are behind NAT and never answer a dial, an
- * unanswered dial costs up to 15 KB on a line that may be paid by the byte, and a site that stops dialling
- * its hub is unreachable until somebody travels there. So a node has to dial seldom while it is linked, and
- * must never stop dialling while it has no link.
+ * The problem: no server knows where the members are. Most members are behind NAT and never answer a dial. An
+ * unanswered dial costs up to 15 KB, on a connection that may be paid by the byte. But a site that stops
+ * dialling its hub is unreachable until somebody travels there. So a node should dial rarely while it is
+ * linked, and must never stop dialling while it has no link.
  *
- * The idea: the address book has a row for each member, and each row goes round a small cycle. It is `idle`,
- * then `dialling`, then `settling` from the handshake until the peer's first message; after a failure it is
- * `resting`, for a back-off that doubles. About every 30 s a round counts the links, and dials idle members
- * if some are missing (`src/node/protocol/dialling/plan-round.ts` chooses them). Between rounds the node
- * dials only for a reason: a link broke, a short back-off ended, or an address is new. While the node has a
- * link, failed dials also use up an allowance that refills slowly.
+ * The idea: the address book has a row for each member, and each row goes through a cycle of phases. A row is
+ * `idle` at first, and then `dialling`. From the handshake until the peer's first message it is `settling`.
+ * After a failure it is `resting`, for a back-off that doubles each time.
+ *
+ * About every 30 s the loop runs a round: it counts the links, and dials idle members if links are missing
+ * (`src/node/protocol/dialling/plan-round.ts` chooses them). Between rounds the node dials only when a link
+ * has broken, a short back-off has ended, or it has learnt a new address. While the node has a link, failed
+ * dials also use up an allowance that refills slowly.
  *
  * What must always hold:
- * - A row that is not idle has exactly one attempt or timer that ends its phase. Otherwise its member is
- *   never dialled again.
- * - A link counts from the peer's first message, because a peer refuses a node only after the handshake.
- * - A node that has no link, or does not hear its leader, redials the members that it reached most recently
- *   at least every 30 s, even if its allowance is used up.
- * - An address that worked, or that an operator gave, is saved at once, and is never deleted after a dial.
- *   When another key answers there, or its member is removed, it becomes a way in: an address at which a node
- *   that is cut off asks for the current payload (`dial-ways-in.ts`).
+ * - A row that is not idle has exactly one attempt or timer that will end its phase. Otherwise its member
+ *   would never be dialled again.
+ * - A link counts only from the peer's first message, because a peer that refuses this node does so after the
+ *   handshake.
+ * - If a node has no link or hears nothing from its leader, it redials the members that it reached most
+ *   recently. It does so at least every 30 s, even if its allowance is used up.
+ * - An address that has worked, or that an operator gave, is saved at once, and no failed dial deletes it. If
+ *   a node with another key answers there, or the member is removed, the address is kept as a fallback (a
+ *   "way in"). A node that has lost contact with its grove asks there for the current payload
+ *   (`dial-ways-in.ts`).
  *
- * Each step is a pure function from the context and an event to changes of the context and effects. The chart
- * in `dial-machine.ts` decides when a step applies.
+ * Each step is a pure function that takes the context and an event, and returns changes to the context and
+ * effects. The chart in `dial-machine.ts` decides when a step runs.
  */
 import {
   addConfigured,
@@ -99,8 +103,9 @@ import { keepRemoved, noteAnswer, noteStrangers, rowsOfIntroduced } from './dial
 
 // g[impl dial.round]
 /**
- * Runs one periodic round. It refills the allowances that limit dialling, marks the links that are still open
- * as steady, and dials members if links are missing.
+ * Runs one round, the dial loop's periodic check of its links. The round refills the allowances that limit
+ * dialling, and dials members if links are missing. It also notes which links are still open, so that they do
+ * not count as short-lived.
  */
 export function haveRound(context: DialContext): DialStep {
   const rounds = context.roundsSinceAdvertisement + 1;
@@ -134,8 +139,9 @@ export function haveRound(context: DialContext): DialStep {
 
 // g[impl dial.allowance] g[impl dial.cut-off]
 /**
- * Advances the counters by one round, and slowly refills the allowance of failed dials. The allowance refills
- * faster on a node that has not heard from its leader for long, unless its line is metered.
+ * Advances the dial loop's counters by one round, and slowly refills the allowance of failed dials. The
+ * allowance refills faster if the node has not heard from its leader for about 15 minutes, unless its
+ * connection is metered.
  */
 function countRound(context: DialContext) {
   const roundsUnheard = context.leads ? 0 : Math.min(context.roundsUnheard + 1, roundsUntilCutOff);
@@ -158,8 +164,8 @@ function roundsToNextTrade(context: DialContext): number {
 
 // g[impl dial.trade]
 /**
- * A report from the leader has arrived, which proves that the current links lead to the leader. The node can
- * stop replacing its links in search of such a path.
+ * A report from the leader has arrived, which proves that the current links connect this node to the leader.
+ * If the node was trying out other links to find a route to the leader, it can stop now.
  */
 export function leaderHeard(context: DialContext): DialStep {
   const roundsToTrade = isSearching(context) ? roundsBetweenTrades : context.roundsToTrade;
@@ -171,13 +177,13 @@ export function dialOtherLink(context: DialContext): DialStep {
 }
 
 /**
- * Dials between rounds if links are missing: the given members, or any members that are due if `fingerprints`
- * is null.
+ * Dials without waiting for the next periodic round, if links are missing. It dials the given members, or
+ * chooses members itself if `fingerprints` is null.
  */
 export function dialWanted(context: DialContext, fingerprints: readonly string[] | null): DialStep {
   const plan = planDials(context, fingerprints);
-  // `more` records that members are waiting for a free dial slot. A plan that covers only some members must
-  // not clear it, because others may still be waiting.
+  // `more` is true while members are waiting for a free dial slot. If this plan considered only the given
+  // members, keep the flag set, because other members may still be waiting.
   return carryOut(context, { ...plan, more: plan.more || (fingerprints !== null && context.more) });
 }
 
@@ -251,8 +257,8 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
     ? tradedAway({ ...context, book, linked }, fingerprint)
     : [null, context.random];
   // g[impl dial.catching-up]
-  // If the peer is about to send a newer payload, start no further dials yet. On a slow line the payload
-  // would delay the handshakes of those dials until they time out and have to be repeated.
+  // If the peer is about to send a newer payload, do not start further dials yet. On a slow connection the
+  // payload would delay their handshakes, so that they would time out and have to be repeated.
   const waitsForPayload = event.isAhead === true && context.replacing === null;
   const effects: DialEffect[] = [
     { do: 'stop-waiting', fingerprint },
@@ -261,8 +267,8 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
   if (victim !== null) effects.push({ do: 'send', event: { type: 'link.retire', fingerprint: victim } });
   const proved = { ...context, book };
   const roundsToTrade = row.trading ? roundsToNextTrade(context) : context.roundsToTrade;
-  // An inbound link shows that this node can be dialled, unless this node has dialled that member before: the
-  // member may then have come in through the NAT mapping of that dial.
+  // An inbound link normally shows that this node can be dialled from outside. It does not if this node has
+  // dialled that member before, because the member may have come in through the NAT mapping of that dial.
   const wasDialled = context.wasDialled || (direction === 'inbound' && !hasReach(row, 'dialled'));
   const up = { changes: { book, linked, random, at, roundsToTrade, wasDialled }, effects };
   const own = wasDialled === context.wasDialled ? [] : [context.fingerprint];
@@ -272,8 +278,8 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
       own.length === 0 ? advertiseLinks({ ...proved, linked }) : advertiseLater(context, newsOf(...own));
     return together(up, remember(proved, [fingerprint]), announced);
   }
-  // Saves a newly proven address at once. A node killed before the next regular save might otherwise know no
-  // address of its grove.
+  // This link has shown for the first time that an address works, so save the address at once. Otherwise a
+  // node that is killed before the next regular save might know no address of its grove.
   const unsaved = [...new Set([...context.unsaved, fingerprint])];
   const news = isRoutineLink(context, addresses) ? newsOf(...own) : newsOf(...own, fingerprint);
   return together(up, saveBook({ ...proved, unsaved }), advertiseLater(context, news));
@@ -281,10 +287,14 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
 
 // g[impl hint.routine]
 /**
- * Whether the node can skip telling its peers the address of a newly linked member. In a large grove most new
- * links lead to members that the node has never met, so a hub would end up sending every member's address to
- * all the others. There the address is announced only if it is likely to answer dials, and the member may
- * have moved or this node lacks links.
+ * Whether the node can skip telling its peers the address of a newly linked member. In a small grove it
+ * always tells them.
+ *
+ * In a large grove most new links are with members that the node has never met, so a hub would end up sending
+ * every member's address to all the others. A large grove therefore announces the address only if both of
+ * these hold:
+ * - The address is likely to answer dials.
+ * - The member may have moved, or this node is short of links.
  */
 function isRoutineLink(context: DialContext, addresses: BookRow['addresses']): boolean {
   if (context.members.length <= peersEntriesMax) return false;
@@ -298,8 +308,8 @@ export function linkDown(context: DialContext, event: LinkDown): DialStep {
   const row = context.book[fingerprint];
   const linkIds = context.linked[fingerprint] ?? [];
   if (row === undefined) return nothing;
-  // The closed link is not among the known links. Either the peer never accepted it, or it dates from before
-  // the peer was removed and invited again.
+  // The dial loop has not counted this link as open. Either the peer never accepted the link, or the link is
+  // left over from before the peer was removed and invited again.
   if (!linkIds.includes(event.linkId)) {
     const isRefusal = row.phase === 'settling' && (linkIds.length === 0 || event.greeted === false);
     return isRefusal ? failed(context, fingerprint, event.reason, event) : nothing;
@@ -314,9 +324,9 @@ export function linkDown(context: DialContext, event: LinkDown): DialStep {
     lastError,
     direction: null,
     links: null,
-    // Links that close soon after opening normally cause a back-off, but a link that this node renews on
-    // purpose must not. A link is renewed at a limit of bytes, which a file transfer on a fast line reaches
-    // within seconds.
+    // A node replaces (renews) a link on purpose once the link has carried a certain number of bytes. A fast
+    // file transfer reaches that limit within seconds. Links that close so soon normally cause a back-off, so
+    // reset their count here.
     ...(event.isRenewed && { unsteady: 0 }),
   });
   const changes = { at, linked: others, book, isInDoubt: context.isInDoubt || event.error };
@@ -327,8 +337,8 @@ export function linkDown(context: DialContext, event: LinkDown): DialStep {
 
 // g[impl dial.worked]
 /**
- * When a node has lost its last link, ends the back-off of the other hubs that it reached recently, because
- * they may be up again.
+ * When a node loses its last link, this ends the back-off of the other hubs that it has reached recently.
+ * They may be up again, so they are worth dialling at once.
  */
 function wakeHubs(context: DialContext, lost: string): DialStep {
   const rested = (isAlone(context) ? lastReached(context.book) : []).filter((fingerprint) => {
@@ -342,9 +352,11 @@ function wakeHubs(context: DialContext, lost: string): DialStep {
 }
 
 /**
- * Decides whom to dial after a link has closed. The same peer is dialled again if the link broke with an
- * error, or was closed to be renewed. A node with too few links dials any member. If links to the peer keep
- * closing soon after they open, the peer gets a growing back-off.
+ * Decides whom to dial after a link has closed:
+ * - The same peer, if the link broke with an error or was closed in order to be replaced by a fresh one.
+ * - Any member, if the node now has too few links.
+ *
+ * If links to the peer keep closing soon after they open, the peer gets a growing back-off.
  */
 function redial(context: DialContext, { fingerprint, error, isRenewed }: LinkDown, row: BookRow): DialStep {
   const alone = isAlone(context);
@@ -363,9 +375,11 @@ function redial(context: DialContext, { fingerprint, error, isRenewed }: LinkDow
 
 // g[impl dial.told]
 /**
- * Takes addresses from an operator, an invite or an introduction. They are saved at once, because they may be
- * the node's only route to its grove. A running dial of the same member is restarted with them, because it
- * would otherwise take its full time-out if the old addresses are dead.
+ * Adds addresses to the address book. They come from an operator, from an invite, or from a member that has
+ * answered at an old address. They are saved at once, because they may be the node's only route to its grove.
+ *
+ * If one of these members is being dialled already, that dial is restarted with the new addresses. Otherwise
+ * it would run until its time-out if the old addresses are dead.
  */
 export function addressesGiven(context: DialContext, { rows }: Pick<AddressesGiven, 'rows'>): DialStep {
   const given = rows.filter(({ fingerprint }) => isOther(context, fingerprint));
@@ -392,9 +406,9 @@ export function addressesGiven(context: DialContext, { rows }: Pick<AddressesGiv
 
 // g[impl enrolment.reachable]
 /**
- * On the leader, marks the addresses that an operator gave for linked members as reachable by a dial. A
- * member that is already linked is never dialled, so the leader cannot test these addresses and trusts the
- * operator.
+ * When an operator gives the leader an address of a member that is already linked, the leader marks the
+ * address as one that answers dials. It has to trust the operator on that, because it never dials a linked
+ * member and so cannot test the address.
  */
 function markedByOperator({ leads, linked, book }: DialContext, rows: readonly SavedRow[]): Book {
   return Object.fromEntries(
@@ -412,8 +426,9 @@ function markedByOperator({ leads, linked, book }: DialContext, rows: readonly S
 
 // g[impl dial.introduction]
 /**
- * Handles the answer to a request for the current payload at an old address. If the node that answered is a
- * member, it is dialled at that address now. Any other node is dialled only once a payload lists it.
+ * This node has connected to an old address to ask for the current payload, and the request has ended. If the
+ * node that answered is a member, it is now dialled at that address. If it is not, it is dialled only once a
+ * payload lists it as a member.
  */
 export function introductionEnded(context: DialContext, event: IntroductionEnded): DialStep {
   const dialThere = (known: DialContext) =>
@@ -446,8 +461,8 @@ function followMembers(context: DialContext, event: MembersChanged, gone: readon
   );
   const merged = mergeConfigured(kept, rows);
   const learnt = [...Object.keys(fresh), ...Object.keys(merged)];
-  // If a removed member was this node's hub, the node may no longer have a path to the leader: its remaining
-  // links may all lead to machines at its own site.
+  // If one of the removed members was this node's hub, the node may have lost its route to the leader. Its
+  // remaining links may all go to machines at its own site.
   const hasLostHub = gone.some(
     (peer) => context.linked[peer] !== undefined && hasReach(context.book[peer], 'dialled'),
   );
@@ -467,7 +482,8 @@ function followMembers(context: DialContext, event: MembersChanged, gone: readon
     ]),
     { do: 'want', fingerprints: context.more ? null : Object.keys(fresh) },
   ];
-  // A node that has just joined announces its addresses now, because it sent none over the link of the join.
+  // A node that has just joined announces its own addresses now, because it did not send them during the
+  // join.
   const own = context.members.length === 0 && members.length > 1 ? [context.fingerprint] : [];
   return together(
     { changes, effects },
@@ -477,8 +493,8 @@ function followMembers(context: DialContext, event: MembersChanged, gone: readon
 }
 
 /**
- * Adds the configured addresses of `rows` to the book's existing rows, and returns only the rows that
- * changed.
+ * Takes those addresses in `rows` that an operator or an invite gave, and adds them to the rows that the
+ * address book already has. Returns only the rows that changed.
  */
 function mergeConfigured(book: Book, rows: readonly SavedRow[]): Book {
   const merged: Record<string, BookRow> = {};
@@ -496,7 +512,10 @@ function mergeConfigured(book: Book, rows: readonly SavedRow[]): Book {
 }
 
 // g[impl dial.wake]
-/** Ends and resets every back-off, because addresses that failed before may work now. */
+/**
+ * Ends every back-off and resets the counts of failures. This runs when the machine wakes up or its network
+ * changes, because addresses that failed before may work now.
+ */
 export function wake(context: DialContext): DialStep {
   const effects: DialEffect[] = [];
   const rows = Object.entries(context.book).map(([fingerprint, row]): [string, BookRow] => {
@@ -515,8 +534,8 @@ export function addressesChanged(context: DialContext, event: AddressesChanged):
   const ownAddresses = normalisePeerAddresses(event.ownAddresses);
   const same =
     listensOnLoopback === context.listensOnLoopback && ownAddresses.join() === context.ownAddresses.join();
-  // The machine may only have woken from sleep, on the same network. Its addresses are then unchanged, and
-  // are not announced again.
+  // This event also comes when the machine has merely woken from sleep on the same network. Its addresses are
+  // then unchanged, so there is nothing to announce.
   return same
     ? nothing
     : together(
@@ -526,8 +545,8 @@ export function addressesChanged(context: DialContext, event: AddressesChanged):
 }
 
 /**
- * Carries out a plan: starts its dials, marks their rows as `dialling`, and asks the links actor to retire
- * surplus links.
+ * Carries out a dial plan. It starts the planned dials, marks those members as `dialling` in the address
+ * book, and asks the links actor to close the links that are no longer needed.
  */
 function carryOut(context: DialContext, plan: DialPlan): DialStep {
   const dialled = plan.dials.map(({ fingerprint, trading }): [string, BookRow] => [
@@ -548,8 +567,9 @@ function carryOut(context: DialContext, plan: DialPlan): DialStep {
 }
 
 /**
- * Records a failed dial. `addresses` counts the failed addresses, and is 0 if the peer refused the link after
- * the handshake. The peer then gets a back-off, unless it has meanwhile opened a link to this node.
+ * Records a failed dial and gives the peer a back-off, unless the peer has meanwhile opened a link to this
+ * node. `addresses` is the number of addresses that failed. It is 0 if the handshake succeeded, but the peer
+ * then refused the link or stayed silent.
  */
 function failed(
   context: DialContext,
@@ -568,9 +588,9 @@ function failed(
   const book = changeRow(context.book, fingerprint, { failures, lastError, trading: false });
   const failedDialsLeft = Math.max(context.failedDialsLeft - Math.max(1, addresses), -failedDialsDebtMax);
   const known = { ...context, book };
-  // Normally a peer that refuses this node gets the long back-off. But a hub refuses its members only
-  // temporarily, while it is revoked itself or waits for its backup. So a node that is out of touch with its
-  // leader retries its hub quickly, unless the refusal said that this node is revoked.
+  // A peer that refuses this node normally gets a long back-off. But a hub may refuse its members only for a
+  // while, because it is revoked itself or is waiting for its backup to be restored. So a node that has no
+  // route to its leader retries its hub quickly, unless the hub said that this node is revoked.
   const needsHub = missesLeader(known) && hasAnswered(row) && !saysRevoked;
   const restMaxMs = addresses > 0 || needsHub ? restMaxOf(known, fingerprint) : dialDelays.restMax;
   const resting = rest(known, fingerprint, failures, restMaxMs);
@@ -578,13 +598,14 @@ function failed(
 }
 
 /**
- * A node may still have links, but not know whether they lead to the rest of the grove. It then redials its
- * hub with a short back-off until this many dials have failed, which takes about ten minutes.
+ * A node that has lost its hub may still have other links, without knowing whether they reach the rest of the
+ * grove. It then redials the hub with a short back-off until this many dials have failed, which takes about
+ * ten minutes.
  */
 const quickRetriesMax = 20;
 
 // g[impl dial.back-off] g[impl dial.worked]
-/** The longest back-off after a dial without an answer. */
+/** Returns the cap on a member's back-off after a dial that the member did not answer. */
 function restMaxOf(context: DialContext, fingerprint: string): number {
   const row = context.book[fingerprint] ?? emptyRow;
   if (!mayAnswer(row)) return dialDelays.restSilentMax;
@@ -597,8 +618,8 @@ function restMaxOf(context: DialContext, fingerprint: string): number {
 
 // g[impl dial.spread]
 /**
- * When a hub goes down, all its members would redial it at the same moment. Returns the time over which they
- * spread those dials, or 0 if the grove is too small to overload the hub.
+ * When a hub goes down, all its members would redial it at the same moment, so each member adds a random
+ * delay. Returns the upper bound of that delay, or 0 if the grove is too small to overload the hub.
  */
 function spreadMsOf(context: DialContext, row: BookRow | undefined): number {
   const { members, linked } = context;
@@ -612,8 +633,8 @@ function letNextOneGo(context: DialContext): readonly DialEffect[] {
 
 // g[impl dial.back-off]
 /**
- * Puts a member into its back-off. After a short back-off the member is dialled again at once, and after a
- * long one in the next round.
+ * Starts a member's back-off, during which it is not dialled. When a short back-off ends, the member is
+ * dialled again at once. When a long one ends, the dial waits for the next periodic round.
  */
 function rest(
   context: DialContext,
@@ -637,8 +658,8 @@ function rest(
 }
 
 /**
- * Resets the count of short-lived links (`unsteady`) for each peer whose link is still open at the start of a
- * round.
+ * Each row of the address book counts the peer's short-lived links in `unsteady`. A link that is still open
+ * when a round starts has lasted long enough, so this resets the count of every linked peer.
  */
 function steadied(book: Book, linked: DialContext['linked']): Book {
   const lasted = Object.keys(linked).filter((fingerprint) => (book[fingerprint]?.unsteady ?? 0) > 0);
@@ -658,10 +679,12 @@ function sourceList(addresses: BookRow['addresses']): string {
 
 // g[impl terms.listen-first]
 /**
- * Whether a takeover has finished looking for members: each member with a known address is linked, or has
- * failed to answer. The old leader is presumed lost, so the node waits for it only while no other member is
- * linked. A node without any link has learnt nothing about the grove, so it keeps trying the other members
- * even after they have failed.
+ * Before a node takes over as leader, it tries to link with all members. This tells whether that search is
+ * over: every member with a known address is either linked or has failed to answer. There are two special
+ * cases:
+ * - The old leader is presumed lost, so the search waits for it only while the node has no link at all.
+ * - A node without any link has learnt nothing about the grove, so it keeps trying the other members even
+ *   after their dials have failed.
  */
 export function hasSought({ replacing, book, linked }: DialContext): boolean {
   if (replacing === null) return false;

@@ -1,6 +1,7 @@
 /**
- * The dial loop's steps for ways in: old addresses at which a node that is cut off asks for the current
- * payload. `src/node/protocol/dialling/ways-in.ts` explains the idea.
+ * The dial loop's steps for "ways in", which are old addresses that the node keeps as a fallback. A node that
+ * has lost contact with its grove connects to them and asks for the current payload.
+ * `src/node/protocol/dialling/ways-in.ts` explains the idea.
  */
 import {
   addConfigured,
@@ -25,8 +26,8 @@ import { sweepTimings } from './dial-delays.ts';
 import type { IntroductionEnded } from './dial-events.ts';
 
 /**
- * Picks the random pause before the node next asks at its old addresses (a sweep). The pause is short when
- * the node has just lost contact with its grove, and doubles with each sweep.
+ * Picks the random pause before the next sweep, a pass over the old addresses in search of the grove. The
+ * pause is short when the node has just lost contact with its grove, and doubles with each sweep.
  */
 export function planSweep(context: DialContext): DialStep {
   const sweeps = context.sweeps + 1;
@@ -44,8 +45,8 @@ export function askNewest(context: DialContext): DialStep {
 }
 
 /**
- * Asks at the addresses in `wanted` for the current payload (an introduction). It takes them in order, and
- * stops when `introductionsMax` requests are open.
+ * Connects to the addresses in `wanted`, and asks whoever answers for the current payload. Such a request is
+ * called an introduction. The addresses are taken in order, until `introductionsMax` requests are open.
  */
 function ask({ waysIn }: Pick<DialContext, 'waysIn'>, wanted: readonly WayIn[]): DialStep {
   const room = introductionsMax - waysIn.filter(({ isBeingAsked }) => isBeingAsked).length;
@@ -76,8 +77,9 @@ export function noteAnswer(
 
 // g[impl dial.wrong-address]
 /**
- * A node with another key has answered at the `wrong` addresses of a member. Keeps them in `waysIn`, so that
- * this node can ask there for the current payload if it loses contact with its grove.
+ * This node has dialled a member, and a node with a different key has answered at the addresses in `wrong`.
+ * Those addresses are kept as a fallback (`waysIn`). If this node loses contact with its grove, it can ask
+ * there for the current payload.
  */
 export function noteStrangers(context: DialContext, member: string, wrong: readonly string[]): DialStep {
   const isNews = (address: string) =>
@@ -89,8 +91,9 @@ export function noteStrangers(context: DialContext, member: string, wrong: reado
 }
 
 /**
- * When a member is linked again, the node stops asking at that member's addresses for the current payload.
- * Only ordinary dials use those addresses, until a node with another key answers there.
+ * A member is linked again, so its addresses are no longer treated as fallback addresses, at which this node
+ * would ask for the current payload. They become a fallback again only if a node with another key answers
+ * there.
  */
 export function noteReturn(
   context: DialContext,
@@ -107,9 +110,11 @@ export function noteReturn(
 
 // g[impl dial.members]
 /**
- * Keeps the addresses of removed members in `waysIn`, so that the node can ask there for the current payload
- * if it loses contact with its grove. `context` must already have the new list of members. If that list is
- * empty, the node has left or is stopping, and `waysIn` is cleared.
+ * Keeps the addresses of removed members as a fallback (`waysIn`). If the node loses contact with its grove,
+ * it can ask there for the current payload.
+ *
+ * `context` must already have the new list of members. An empty list means that the node has left its grove
+ * or is stopping, and then `waysIn` is cleared.
  */
 export function keepRemoved(context: DialContext, removed: Book): DialStep {
   if (context.members.length === 0) {
@@ -133,8 +138,8 @@ export function keepRemoved(context: DialContext, removed: Book): DialStep {
 
 // g[impl dial.told]
 /**
- * Saves the addresses that an operator gave for nodes which the current version does not list, and asks each
- * of those nodes for its current payload.
+ * An operator may give addresses of nodes that are not members in this node's current version. This saves
+ * those addresses, and asks each of those nodes for its current payload.
  */
 export function askUnlisted(
   context: DialContext,
@@ -163,8 +168,8 @@ export function askUnlisted(
 }
 
 /**
- * Builds address book rows for the nodes that `isWanted` selects, from the addresses at which they answered a
- * request for their current payload.
+ * Some nodes have answered at old addresses when this node asked there for the current payload. This builds
+ * address book rows with those addresses, for the nodes that `isWanted` selects.
  */
 export function rowsOfIntroduced(
   { waysIn }: DialContext,

@@ -14,8 +14,8 @@ import type { LinkEffect, LinkFacts, LinkRecord, LinkStep } from './links-contex
 
 // g[impl gossip.duplicate-links]
 export function settleDuplicates(context: LinkFacts, { fingerprint, at }: PeerGreeted): LinkStep {
-  // Ignore links that are already about to close. Such a link must never be chosen as the one to keep,
-  // because the peer may have closed it already.
+  // Ignore links that are already about to close. Of two links to one peer, such a link must never be the one
+  // that is kept, because the peer may have closed it already.
   const isOfPeer = (link: LinkRecord) => link.fingerprint === fingerprint && !link.retiring;
   const links = Object.values(context.links).filter(isOfPeer);
   if (links.length < 2) return nothing;
@@ -80,8 +80,8 @@ function isCloned({ conflicts }: LinkFacts, fingerprint: string, at: string): bo
 }
 
 /**
- * Drops the entries of former members once the record has more entries than the grove has members. This keeps
- * the record bounded.
+ * Keeps a map that is keyed by fingerprint from growing without limit. Once the map has more entries than the
+ * grove has members, the entries of former members are dropped.
  */
 function ofMembers<Known>(
   { membership }: LinkFacts,

@@ -14,9 +14,9 @@ export function greetInviter(context: LinkFacts, event: JoinReached): LinkStep {
 
 // g[impl membership.join-dialled]
 /**
- * During a join, admits an inbound link from the leader that the invite names. A node that rejoins after
- * rebuilding its database admits the members that it knew before. A join uses one link at a time, so further
- * links are turned away.
+ * Handles an inbound link during a join. The link is accepted if it comes from the leader that the invite
+ * names. If the node is rejoining after it has rebuilt its database, any member that it knew before is
+ * accepted. A join uses one link at a time, so further links are closed.
  */
 export function admitLeader(context: LinkFacts, event: LinkAccepted): LinkStep {
   const { join } = context;
@@ -36,8 +36,8 @@ export function dropInviter(_context: LinkFacts, { linkId, reason }: JoinDropped
 
 // g[impl membership.rejoin]
 /**
- * Passes an event to the join only if it concerns the join's own link. Links of the grove that the node has
- * just left may be closing at the same time.
+ * Passes an event on to the join machine, but only if the event is about the link that the join uses. Other
+ * links may still be closing, if the node has just left another grove.
  */
 export function tellJoin({ join }: LinkFacts, event: ToJoin): LinkStep {
   if (join === null || join.linkId !== event.linkId) return nothing;

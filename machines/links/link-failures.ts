@@ -1,7 +1,9 @@
 /**
- * Handles the failures of peer actors. They count against a separate limit for each peer, and not against the
- * node's limit of restarts. Otherwise a peer could stop the node by sending messages that crash its peer
- * actor.
+ * Handles failures of peer actors, each of which runs one link.
+ *
+ * A node gives up when its actors fail too often, but these failures do not count towards that limit. Each
+ * peer has its own limit instead. Otherwise a peer could stop the whole node by sending messages that crash
+ * its peer actor.
  */
 
 import { closeCodes, linkFailuresMax } from '../../src/node/protocol/index.ts';
@@ -13,7 +15,9 @@ import type { LinkEffect, LinkFacts, LinkRecord, LinkStep } from './links-contex
 import { endOf } from './subscribers.ts';
 
 // g[impl membership.link-failures]
-/** A peer actor has failed: its link is closed, and dialled again like any lost link. */
+/**
+ * Closes the link of a peer actor that has failed. The peer is then dialled again, as after any broken link.
+ */
 export function closeFailed(context: LinkFacts, actorId: string): LinkStep {
   const link = Object.values(context.links).find(({ linkId }) => actorId === peerName(linkId));
   if (link === undefined) return nothing;
@@ -27,16 +31,17 @@ export function closeFailed(context: LinkFacts, actorId: string): LinkStep {
 
 // g[impl membership.supervision]
 /**
- * This actor replaces a links actor that has failed, and XState cannot hand over peer actors or timers. So
- * this step closes the predecessor's links, and restarts the timers after which a peer's failures no longer
- * count.
+ * Runs when this links actor replaces one that has failed. XState cannot hand over child actors or timers, so
+ * the old actor's links are closed. The timers that expire each peer's recorded failures are started again.
  */
 export function closeInherited({ links, linkFailures }: LinkFacts): LinkStep {
   const timers = linkFailures.map((fingerprint): LinkEffect => ({ do: 'forgive-later', fingerprint }));
   return { changes: { links: {} }, effects: [...timers, ...Object.values(links).flatMap(cutOff)] };
 }
 
-/** Closes a link without the help of its peer actor. */
+/**
+ * Closes a link whose peer actor has failed or is gone, and tells the other actors that the link has ended.
+ */
 function cutOff(link: LinkRecord): LinkEffect[] {
   const { linkId, fingerprint, greetedAt } = link;
   const code = closeCodes.protocolError;
@@ -59,7 +64,7 @@ export function linksFailTooOften({ linkFailures }: LinkFacts, fingerprint: stri
 }
 
 // g[impl membership.link-failures]
-/** Rejects a link to a peer whose links have failed too often. */
+/** Rejects a new link, because the actors for earlier links to this peer have failed too often. */
 export function turnAwayFailing(
   _context: LinkFacts,
   { type, linkId, fingerprint }: LinkAccepted | LinkDialled,

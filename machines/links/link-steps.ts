@@ -1,4 +1,7 @@
-/** The steps in the life of one link: it opens, its peer greets, addresses pass over it, and it closes. */
+/**
+ * The steps in the life of one link: the link opens, the peer sends its hello, the two nodes exchange
+ * addresses, and the link closes.
+ */
 import {
   abortReasonText,
   closeCodeName,
@@ -39,8 +42,8 @@ import type { NodeChanged } from './links-events.ts';
 import { endOf } from './subscribers.ts';
 
 /**
- * Records a new link and starts its peer actor. A joining node takes the grove's id and the leader from the
- * invite.
+ * Records a new link and starts its peer actor. The peer actor needs the grove's id and the leader's
+ * fingerprint. A joining node has no payload yet, so it takes both from the invite.
  */
 export function greetPeer(context: LinkFacts, event: LinkAccepted | LinkDialled): LinkStep {
   const { linkId, fingerprint, address } = event;
@@ -102,16 +105,16 @@ function claimOf({ seq, termChain }: PeerGreeted): Pick<VersionId, 'seq' | 'term
 }
 
 /**
- * Whether the peer counts as a member. On a node that was itself removed, these are the members that it still
- * dials. Any other linked peer is a former member.
+ * Whether this node treats the peer as a member. If this node has itself been removed, only the members that
+ * it still dials count. A linked peer for which this is false is a former member.
  */
 function isFellow(context: LinkFacts, fingerprint: string): boolean {
   return isListed(membersToDial(context), fingerprint);
 }
 
 /**
- * Handles a member's first hello. It announces the new link to operators, the dial loop and the publisher,
- * and sends the peer the addresses of other members.
+ * Handles the first hello of a member on a new link. It tells operators, the dial loop and the publisher
+ * about the link, and sends the peer the addresses of other members.
  */
 export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
   const { linkId, fingerprint, at } = event;
@@ -139,9 +142,10 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
     effects.push({ do: 'peer', linkId, event: tellOf(context.peerEntries) });
   }
   // g[impl gossip.suspicion]
-  // If this peer had reported that this node was removed, its greeting cancels that report. The exception is
-  // a peer with a newer payload, because members also greet a node that they have removed. If that newer
-  // payload lists this node, applying it clears all reports of removal.
+  // This peer may have claimed earlier that this node was removed. By accepting the link now, the peer takes
+  // that claim back. But if the peer has a newer payload, the claim stands, because members also send a hello
+  // to a node that they have removed. If that newer payload lists this node, applying it will clear the
+  // claim.
   if (record.ahead !== undefined || !context.revocationReporters.includes(fingerprint))
     return { changes: {}, effects };
   const revocationReporters = context.revocationReporters.filter((reporter) => reporter !== fingerprint);
@@ -150,8 +154,8 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
 
 // g[impl removal.sent-nothing-else] g[impl removal.still-heard]
 /**
- * Sends a former member the payload that removed it. The link stays open briefly, so that the peer can send a
- * newer payload.
+ * Answers the hello of a former member by sending it the payload that removed it. The link then stays open
+ * for a moment, in case the former member has a newer payload to send.
  */
 function answerFormer({ linkId, removal }: LinkRecord, { version }: Membership): LinkStep {
   const reason = revokedReason(version.seq);
@@ -170,8 +174,9 @@ const goOnAboveMs = 10_000;
 
 // g[impl terms.numbers]
 /**
- * A member may greet with a higher `seq` than the leader's, which it got from another leader whose versions
- * were set aside. The leader then republishes its state with a number above the member's.
+ * After a change of leader, a member may have a higher `seq` than the new leader, because it applied versions
+ * of another leader that were later discarded. When such a member links, the leader republishes its state
+ * with a `seq` above the member's.
  */
 function goOnAbove(
   { input, membership }: LinkFacts,
@@ -182,7 +187,8 @@ function goOnAbove(
   if (membership === null || seq <= membership.version.seq || seq - membership.version.seq > seqJumpMax)
     return [];
   if (isLater({ hash: '', ...claimed }, membership.version)) return [];
-  // Rate limit: a member that claims false versions must not make the leader publish at every greeting.
+  // Do not republish if the current version is only seconds old. Otherwise a member that lies about its
+  // version could make the leader publish with every hello.
   const ageMs = (parseTimestamp(at) ?? 0) - (parseTimestamp(membership.createdAt) ?? 0);
   if (ageMs < goOnAboveMs) return [];
   const event: Publish = {
@@ -201,8 +207,8 @@ function tellOf(entries: readonly PeerEntry[]): LinksToPeer {
 }
 
 /**
- * Whether this node and the peer dialled each other. If so, the peer's process has already received our
- * addresses over the other link.
+ * Whether this node and the peer have dialled each other, so that there is a second link in the opposite
+ * direction. If so, the peer has already received this node's list of addresses over that other link.
  */
 function isCrossing({ links }: LinkFacts, { linkId, fingerprint, boot }: PeerGreeted): boolean {
   const direction = links[linkId]?.direction;
@@ -215,7 +221,7 @@ function isCrossing({ links }: LinkFacts, { linkId, fingerprint, boot }: PeerGre
 /** Sends changed addresses to the linked peers, and keeps the full list for peers that link later. */
 export function sendPeerNews(context: LinkFacts, { entries, news }: PeersChanged): LinkStep {
   const effects = Object.values(context.links).flatMap(({ linkId, fingerprint, greetedAt }) => {
-    // A peer is not sent changes about itself.
+    // Skip this peer if all the changes are about its own addresses.
     const isNews = news.some((entry) => entry.fingerprint !== fingerprint);
     // g[impl removal.sent-nothing-else]
     if (greetedAt === null || !isNews || !isFellow(context, fingerprint)) return [];
@@ -230,8 +236,9 @@ export function passHints(_context: LinkFacts, { fingerprint, entries }: PeerHin
 
 // g[impl dial.metered]
 /**
- * The dial loop has found that the node does not need its link to this peer. A metered node closes the link
- * at once. Any other node asks the broadcast tree, which keeps the link if payloads travel over it.
+ * The dial loop has found that the node does not need its link to this peer. A node with a metered connection
+ * closes the link at once. Any other node leaves the decision to the broadcast tree, which keeps the link if
+ * payloads travel over it.
  */
 export function offerSurplus({ input, links }: LinkFacts, { fingerprint }: LinkRetire): LinkStep {
   if (input.metered) {
@@ -243,8 +250,8 @@ export function offerSurplus({ input, links }: LinkFacts, { fingerprint }: LinkR
 }
 
 /**
- * Passes the applier's verdict on a payload to the link that delivered it. That link may have closed by now,
- * for example if a full disk delayed the verdict.
+ * Passes on the applier's verdict about a payload, for the link that delivered the payload. Nothing happens
+ * if that link has closed in the meantime, for example while a full disk delayed the verdict.
  */
 export function passVerdict(context: LinkFacts, event: CandidateJudged): LinkStep {
   const { linkId, outcome } = event;
@@ -294,10 +301,11 @@ export function forgetLink(context: LinkFacts, event: PeerClosed): LinkStep {
 }
 
 /**
- * Whether a link closed in an orderly way, so that it needs no immediate redial. That is so if it closed with
- * `ok`, or as the duplicate of another link. There is one exception: the peer closed it as a duplicate, but
- * this node has no other link to that peer. The peer must then be linked to a clone of this node, and a
- * redial lets the peer detect the clone.
+ * Whether a link closed in an orderly way, so that it needs no immediate redial. A close is orderly if its
+ * code is `ok`, or if the link was the duplicate of another link.
+ *
+ * There is one exception. If the peer closed the link as a duplicate, but this node has no other link to that
+ * peer, the peer must be linked to a clone of this node. A redial then lets the peer detect the clone.
  */
 function isOrderly({ by, code, fingerprint }: PeerClosed, others: LinkFacts['links']): boolean {
   if (by === 'transport') return false;
@@ -305,7 +313,7 @@ function isOrderly({ by, code, fingerprint }: PeerClosed, others: LinkFacts['lin
   return by === 'us' || Object.values(others).some((link) => link.fingerprint === fingerprint);
 }
 
-/** How a link ended, in words for events and for an operator. */
+/** Describes how a link ended, as a text for operators. */
 export function endText({ by, code, reason, aborted }: PeerClosed): string {
   const word = code === null ? 'time-out' : by === 'transport' ? `transport ${code}` : closeCodeName(code);
   const why = aborted === null ? reason : abortReasonText(aborted);
@@ -314,14 +322,14 @@ export function endText({ by, code, reason, aborted }: PeerClosed): string {
 
 // g[impl gossip.suspicion]
 /**
- * Records a peer's report that this node was removed. The node suspects its removal after a report from the
- * leader, or after reports from two other peers.
+ * Records that a peer has closed its link with the claim that this node was removed. The node starts to
+ * suspect that it really was removed once the leader says so, or two other peers do.
  */
 export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep {
   const { publishes, membership, input } = context;
-  // While the leader hands the grove over to this node, reports of this node's removal are ignored. That is
-  // safe: either this node's grant to lead outranks all others, or the grant was withdrawn and the takeover
-  // will lose anyway.
+  // While the leader is handing the grove over to this node, ignore claims that this node was removed. That
+  // is safe in both possible cases. If this node's permission to lead (its grant) is still valid, it outranks
+  // all others. If the grant was withdrawn, the takeover will lose anyway.
   const takesHandedOver = publishes && membership?.succession?.next === input.ownFingerprint;
   if (takesHandedOver || !saysRemoved(context, event)) return nothing;
   const reporters = context.revocationReporters.filter((reporter) => reporter !== event.fingerprint);
@@ -329,10 +337,12 @@ export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep 
 }
 
 /**
- * Whether the peer closed the link saying that this node was removed, and that claim is not outdated. The
- * claim names the version of the removal. It is outdated if this node has already reached that number,
- * because the node has then been listed again or the removing payload was replaced. Numbers from different
- * leaders' terms cannot be compared, so a peer that greeted with a later term is always believed.
+ * Whether the peer has closed the link with a believable claim that this node was removed.
+ *
+ * The claim names the `seq` of the version that removed this node. If this node already has that `seq` or a
+ * higher one, the claim is outdated: either the node was invited again, or that version was discarded. But
+ * numbers from different leaders cannot be compared. So the claim is always believed if the peer's hello
+ * named a later leader's term.
  */
 export function saysRemoved(context: LinkFacts, event: PeerClosed): boolean {
   if (event.by !== 'peer' || event.code !== closeCodes.revoked) return false;
@@ -343,15 +353,15 @@ export function saysRemoved(context: LinkFacts, event: PeerClosed): boolean {
 }
 
 /**
- * When a new payload comes into force, forgets the peers' reports of this node's removal that the payload has
- * made obsolete.
+ * Peers may have claimed that this node was removed. When a new payload comes into force, this forgets the
+ * claims that the payload disproves.
  */
 export function forgetRemovalReports(
   { revocationReporters, membership, join, publishes }: LinkFacts,
   { node }: NodeChanged,
 ): LinkStep {
-  // A links actor that has just started is hearing of the current payload for the first time. That payload is
-  // not new, so the reports of removal that were stored with it still count.
+  // Right after it has started, the links actor is told the current payload. That payload is not new, so it
+  // does not disprove the stored claims that this node was removed.
   const isStarting = membership === null && join === null && !publishes;
   if (isStarting || revocationReporters.length === 0 || node.revoked || node.membership === membership)
     return nothing;
@@ -361,8 +371,9 @@ export function forgetRemovalReports(
 }
 
 /**
- * Forwards the dial loop's `members.sought` to the publisher. The event takes this detour so that the
- * publisher gets it only after the greetings of all members, which also come from the links actor.
+ * During a takeover, the dial loop sends `members.sought` once it has linked with all reachable members. The
+ * event goes to the publisher by way of the links actor, which also tells the publisher each member's
+ * version. This ensures that the publisher knows all those versions before it stops waiting.
  */
 export function passSought(_context: LinkFacts, event: MembersSought): LinkStep {
   return sending({ do: 'publisher', event });

@@ -18,71 +18,94 @@ export interface LinkRecord {
   readonly address: string;
   /** The link's serial number: a link that opened later has a higher one. */
   readonly order: number;
-  /** The number that identifies the peer's current process. Null until the peer has sent its hello. */
+  /**
+   * The peer's boot number, which changes each time its process starts. Null until the peer has sent its
+   * hello.
+   */
   readonly boot: string | null;
   /** When the peer's first hello arrived, RFC 3339 UTC. */
   readonly greetedAt: string | null;
-  /** The version that the peer's greeting claimed, if it was later than this node's. */
+  /**
+   * The version that the peer named in its first hello. Set only if that version was newer than this node's.
+   */
   readonly ahead?: Pick<VersionId, 'seq' | 'termChain'>;
   /**
-   * Set if the peer is a former member: the version that removed the peer, provided that this node has its
-   * payload.
+   * Set if the peer is a former member and this node still has the payload that removed it. The value names
+   * that payload.
    */
   readonly removal?: VersionId;
-  /** The peer's greeting said that the peer may have lost a payload in a crash. */
+  /**
+   * True if the peer's first hello said that the peer has crashed, and so may have lost its newest payload.
+   */
   readonly recovering?: boolean;
   /**
-   * True for the surplus link of two links to one peer. It closes only after a moment, so that lines in
-   * flight still arrive.
+   * True if this link is about to be closed, because there is another link to the same peer. It stays open
+   * for a moment, so that messages in flight still arrive.
    */
   readonly retiring: boolean;
 }
 
-/** A running join, with the request that it has to answer. */
+/** A join that is in progress. It includes the operator's request, which is answered when the join ends. */
 export interface JoinInProgress {
   readonly requestId: string;
   readonly actor: RequestActor;
   readonly pin: JoinPin;
   readonly targets: readonly { readonly address: string; readonly fingerprint: string }[];
-  /** True if the invite says that the leader will dial this node. The trust gate then admits the leader. */
+  /**
+   * True if the invite says that the leader will dial this node. The node then accepts an inbound link from
+   * the leader.
+   */
   readonly leaderDials?: boolean;
   /**
-   * Set if the node rejoins after rebuilding its database: the members from which it accepts inbound links.
+   * Set only if the node is rejoining after it has rebuilt its database. These are the members that may dial
+   * in.
    */
   readonly callers?: readonly string[];
   /**
-   * The id of the join's open link, or null if it has none. Links of the previous grove may still be closing,
-   * and this id keeps their events out of the join.
+   * The id of the link that the join uses, or null if it has none. Only events with this id are passed to the
+   * join, because links of the node's previous grove may still be closing.
    */
   readonly linkId: string | null;
 }
 
-/** The facts that only the links actor changes. */
+/**
+ * The state that the links actor owns: the table of open links, and what it remembers about peers. No other
+ * actor changes it.
+ */
 export interface LinkMemory {
   readonly links: { readonly [linkId: string]: LinkRecord };
   readonly linksMade: number;
   /**
-   * For each peer's fingerprint, the boot numbers of its latest hellos, oldest first. A boot number
-   * identifies a process, so these reveal two processes that use one key.
+   * For each peer, the boot numbers from its latest hellos, oldest first. A boot number identifies one
+   * process, so this history reveals when two processes use the same key.
    */
   readonly boots: { readonly [fingerprint: string]: readonly string[] };
-  /** Fingerprints that two processes use, and when each conflict was last seen, RFC 3339 UTC. */
+  /**
+   * The fingerprints of keys that two processes were seen using. Each maps to the time when that was last
+   * seen, in RFC 3339 UTC.
+   */
   readonly conflicts: { readonly [fingerprint: string]: string };
-  /** The peers that closed a link with the report that this node was removed. */
+  /** The peers that have closed a link with the claim that this node was removed from the grove. */
   readonly revocationReporters: readonly string[];
-  /** The addresses that each newly linked peer is sent. */
+  /** The list of members' addresses that this node sends to each newly linked peer. */
   readonly peerEntries: readonly PeerEntry[];
-  /** The peer's fingerprint for each recent failure of a peer actor. A peer appears once for each failure. */
+  /**
+   * One entry for each recent failure of a peer actor. The entry is the peer's fingerprint, so a peer can
+   * appear several times.
+   */
   readonly linkFailures: readonly string[];
 }
 
-/** The node's state of membership. The supervisor decides it, and sends it to the links actor. */
+/**
+ * Where the node stands in its grove, for example as a member, joining or revoked. The supervisor owns these
+ * facts, and sends them to the links actor.
+ */
 export interface NodeFacts {
   readonly membership: Membership | null;
   readonly revoked: boolean;
   /**
-   * On a removed node, the members of the last payload that listed this node. Empty while the node is a
-   * member.
+   * If this node was removed from a grove whose leader can change, the members of the last payload that still
+   * listed this node. Empty otherwise.
    */
   readonly formerMembers: readonly string[];
   readonly join: JoinInProgress | null;
@@ -90,13 +113,16 @@ export interface NodeFacts {
   readonly publishes: boolean;
 }
 
-/** Everything that a step about links reads. */
+/** All the state that the steps of the links actor can read. */
 export interface LinkFacts extends LinkMemory, NodeFacts {
   readonly input: { readonly ownFingerprint: string; readonly boot: string; readonly metered?: boolean };
 }
 
 export interface LinksContext extends LinkFacts {
-  /** The trust gate as it was last set; null while the transport still refuses everybody. */
+  /**
+   * The last setting of the trust gate, which decides who may connect to this node. Null until the first
+   * setting, and until then every connection is refused.
+   */
   readonly gate: TrustSet | null;
 }
 
@@ -130,7 +156,7 @@ export function initialLinksContext(input: LinksInput): LinksContext {
   };
 }
 
-/** The nodes that are let in during a join, in ascending order. */
+/** The fingerprints of the nodes that may dial this node during a join, in ascending order. */
 export function callersOf(join: JoinInProgress | null): readonly string[] {
   return join?.leaderDials === true ? [join.pin.leaderFingerprint] : (join?.callers ?? []).toSorted();
 }
@@ -150,7 +176,7 @@ export function isAhead(
   );
 }
 
-/** Whether some peer has greeted with a payload that this node does not have yet. */
+/** Whether this node still lacks a newer payload that a linked peer named in its first hello. */
 export function isCatchingUp(context: LinkFacts): boolean {
   return Object.values(context.links).some(({ ahead }) => isAhead(context, ahead));
 }
@@ -165,10 +191,12 @@ export function doubtOf({ recovering }: Pick<LinkRecord, 'recovering'>): Pick<Li
 
 // g[impl removal.no-take-over]
 /**
- * Returns the members whose report of this node's removal still counts once `next` is in force. Normally a
- * new payload that lists this node disproves all such reports. But if this node was the leader and has
- * published `next` itself in the same term, the payload proves nothing. Then only the reports of members that
- * it removes are dropped.
+ * Some members may have claimed that this node was removed. Returns those whose claim still counts once the
+ * payload `next` is in force.
+ *
+ * Normally a new payload that lists this node disproves all such claims. But a payload proves nothing if this
+ * node has published it itself, while continuing its term as leader. In that case a claim is dropped only if
+ * `next` removes the member that made it.
  */
 export function removalReportersAfter(
   { revocationReporters, membership }: Pick<LinkFacts, 'revocationReporters' | 'membership'>,

@@ -1,29 +1,33 @@
-/** The events between the links actor, the supervisor and the subscribers. */
+/** The events between the links actor, the supervisor, and the actors that subscribe to news about links. */
 import type { GroveEvent } from '../grove-events.ts';
 import type { LinkMemory, LinkStep, NodeFacts } from './links-context.ts';
 
-/** The actors that keep state for each link, and the endpoint, which enforces the trust gate. */
+/**
+ * The actors that subscribe to the links actor. Most of them keep state for each link. The endpoint
+ * subscribes because it has to know who may connect.
+ */
 export const subscribers = ['endpoint', 'tree', 'reports', 'enrolments', 'dialLoop', 'publisher'] as const;
 export type Subscriber = (typeof subscribers)[number];
 
 // Supervisor → links.
 /**
- * The node's state of membership has changed, for example by a join, a new payload or a removal.
- * `membersRemoved` is present when a payload changed the list of members.
+ * The node's place in its grove has changed, for example through a join, a new payload or the node's removal.
+ * `membersRemoved` is present when a payload has changed the list of members.
  */
 export type NodeChanged = {
   readonly type: 'node.changed';
   /**
-   * The node's new state. When the node returns to a grove, this includes the stored `revocationReporters`,
-   * because the links actor cleared them when the node left.
+   * The node's new state. When the node returns to a grove that it had left, this also has the stored
+   * `revocationReporters`, because the links actor cleared that list on leaving.
    */
   readonly node: NodeFacts & Partial<Pick<LinkMemory, 'revocationReporters'>>;
   readonly membersRemoved?: readonly string[] | undefined;
 };
-/** The subscriber has just started, and needs an event for each open link. */
+/** An actor has just started, and asks the links actor for an event about each link that is already open. */
 export type LinksSubscribe = { readonly type: 'links.subscribe'; readonly subscriber: Subscriber };
 /**
- * Tells a new links actor to close the links in its table, because they belonged to its failed predecessor.
+ * Sent to a links actor that replaces a failed one. It has inherited the old table of links but cannot use
+ * those links, so it must close them.
  */
 type LinksInherit = { readonly type: 'links.inherit' };
 /** The node stops: close every link, and accept no more. */
@@ -32,8 +36,8 @@ export type SupervisorToLinks = NodeChanged | LinksSubscribe | LinksInherit | Li
 
 // Links → supervisor.
 /**
- * Tells the supervisor which fields of the links actor's context a step has changed, and which events the
- * step has for operators.
+ * Sent after a step of the links actor. It has the changes to that actor's context, so that the supervisor
+ * can update its copy, and the events that the supervisor should emit for operators.
  */
 export type LinksChanged = {
   readonly type: 'links.changed';

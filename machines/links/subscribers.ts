@@ -1,6 +1,6 @@
 /**
- * Builds the events that tell other actors (the subscribers) when a link is greeted or closed. A subscriber
- * that has just started gets such an event for each open link.
+ * Builds the events that tell other actors (the subscribers) when a peer has sent its first hello on a link,
+ * and when a link has closed. A subscriber that has just started gets an event for each open link.
  */
 
 import type { LinkEnd, LinkEnded } from '../peer/peer-events.ts';
@@ -30,8 +30,8 @@ const missedBy: { readonly [Name in Subscriber]: (context: LinksContext) => read
 };
 
 /**
- * Tells the reports actor and the enrolments actor that a peer has greeted, so that they can begin to send
- * their messages on its link.
+ * Tells the reports actor and the enrolments actor that a peer has sent its first hello, so that they can
+ * start using the link.
  */
 export function announceGreeted({ links }: LinkFacts, link: Pick<LinkRecord, 'linkId'>): LinkStep {
   return link.linkId in links ? sending(toReports(link), toEnrolments(link)) : nothing;
@@ -49,8 +49,8 @@ function greetedLinks({ links }: LinkFacts): readonly LinkRecord[] {
 }
 
 /**
- * The reports actor learns of a link through the link's peer actor, because only that actor has the peer's
- * hello.
+ * Tells the reports actor about a link. This goes by way of the link's peer actor, because the reports actor
+ * needs data from the peer's hello, which only the peer actor has.
  */
 function toReports({ linkId }: Pick<LinkRecord, 'linkId'>): LinkEffect {
   return { do: 'peer', linkId, event: { type: 'peer.introduce', to: 'reports' } };
@@ -61,8 +61,8 @@ function toEnrolments({ linkId }: Pick<LinkRecord, 'linkId'>): LinkEffect {
 }
 
 /**
- * Brings a restarted broadcast tree up to date. Each link is reported as opened, and its peer actor repeats
- * the peer's last hello to the tree.
+ * Tells a restarted broadcast tree about the existing links. For each link, the tree gets `link.opened`, and
+ * then the peer's last hello from the link's peer actor.
  */
 function linksAgain({ links }: LinkFacts): LinkEffect[] {
   return Object.values(links).flatMap(({ linkId, fingerprint }): LinkEffect[] => [
@@ -81,8 +81,8 @@ function linksUp({ links }: LinkFacts): LinkEffect[] {
 }
 
 /**
- * Tells a new publisher which members have already greeted, and which versions they claimed, so that it need
- * not wait for them.
+ * A new publisher waits until members have said which versions they have. This tells it the versions of the
+ * members that are linked already, so that it need not wait for them.
  */
 function heardSoFar(context: LinkFacts): LinkEffect[] {
   const seq = context.membership?.version.seq ?? 0;

@@ -1,6 +1,6 @@
 /**
- * Which nodes may open a link in each state of the links actor, and which open links close when the state
- * changes.
+ * The trust gate decides which nodes may open a link to this node. This file sets the gate for each state of
+ * the links actor, and closes the open links that a new state does not allow.
  */
 
 import { closeCodes, leavingReason } from '../../src/node/protocol/index.ts';
@@ -10,8 +10,9 @@ import { callersOf, type LinkEffect, type LinkFacts, type LinkStep } from './lin
 import type { NodeChanged } from './links-events.ts';
 
 /**
- * The trust gate of a member. In a grove whose leader can change, the gate admits former members too, because
- * a thief of the leader's key may have removed them wrongly.
+ * Builds the setting that says who may connect to this node while it is a member. If the grove's leader can
+ * change, former members may connect too. They may have been removed wrongly, by somebody who had stolen the
+ * leader's key.
  */
 function trustOf({ members, version, succession }: Membership): TrustSet {
   const trust = { type: 'trust.set' as const, members, seq: version.seq };
@@ -20,8 +21,8 @@ function trustOf({ members, version, succession }: Membership): TrustSet {
 
 // g[impl membership.trust] g[impl gossip.revocation]
 /**
- * Sets the trust gate to the members of the payload in force. Removed members are told of their removal
- * before the gate shuts them out.
+ * Allows connections from the members of the payload in force. If that payload removes linked members, their
+ * links are first closed with the reason that they were removed.
  */
 export function followMembers(
   { links, membership }: LinkFacts,
@@ -36,8 +37,8 @@ export function followMembers(
 }
 
 /**
- * Sets the trust gate during a join. It admits the invite's leader if the invite says that the leader dials.
- * If the node rejoins after rebuilding its database, it admits the members that the node knew before.
+ * Sets who may connect during a join. The leader may connect if the invite says that it will dial this node.
+ * If the node is rejoining after it has rebuilt its database, the members that it knew before may connect.
  */
 export function trustInviter({ join }: LinkFacts): LinkStep {
   const members = callersOf(join);
@@ -68,8 +69,8 @@ export function trustNobody({ membership }: LinkFacts): LinkStep {
 
 // g[impl membership.return]
 /**
- * Sets the trust gate of a revoked node. It admits only the leader, which dials the node after inviting it
- * again.
+ * Sets who may connect to a revoked node. Only the leader may, because the leader dials the node when it
+ * invites the node again.
  */
 export function trustLeader({ membership }: LinkFacts): LinkStep {
   if (membership === null) return nothing;
@@ -78,10 +79,11 @@ export function trustLeader({ membership }: LinkFacts): LinkStep {
 
 // g[impl terms.removed] g[impl removal.still-heard]
 /**
- * Sets the trust gate of a node that was removed from a grove whose leader can change. The node accepts links
- * from its former fellow members, and dials them every ten minutes, because one of them may have a newer
- * payload that undoes the removal. It also admits members that were removed earlier, because a thief of the
- * leader's key may have removed them too.
+ * Sets who may connect to a node that was removed from a grove whose leader can change.
+ *
+ * The removal may be the work of somebody who stole the leader's key, and a newer payload may undo it. So the
+ * node accepts links from the members that it knew, and dials them every ten minutes. It also accepts members
+ * that were removed before it, because the thief may have removed them too.
  */
 export function trustFormerMembers({ formerMembers, membership }: LinkFacts): LinkStep {
   if (formerMembers.length === 0) return nothing;
@@ -90,8 +92,8 @@ export function trustFormerMembers({ formerMembers, membership }: LinkFacts): Li
 
 // g[impl gossip.stopping]
 /**
- * Closes the trust gate of a stopping node. Members that dial now are refused with the reason that the node
- * stops, so that they do not conclude that they were removed.
+ * Refuses all new links while the node is stopping. The refusal says that the node is stopping, so that a
+ * member that dials now does not conclude that it was removed.
  */
 export function receiveNobody({ membership }: LinkFacts): LinkStep {
   return setGate({ members: [], seq: membership?.version.seq ?? 0, farewell });

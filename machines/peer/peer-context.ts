@@ -25,8 +25,9 @@ export interface PeerContext extends PeerInput {
   readonly hello: HelloMessage | null;
   readonly aborted: AbortReason | null;
   /**
-   * True once the timer runs that will close the link. Further `peer.retire` events are then ignored. They
-   * would start a second timer with the same id, which would keep running after the actor has stopped.
+   * True once `peer.retire` has started the timer that will close the link. Further `peer.retire` events are
+   * ignored. Each would start another timer with the same id, and that timer would keep running after the
+   * actor has stopped.
    */
   readonly isRetiring: boolean;
   readonly closing: { readonly code: number; readonly reason: string };

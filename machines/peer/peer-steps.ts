@@ -1,6 +1,7 @@
 /**
- * The steps of a peer actor: for each event a pure function from the context and the event to changes of the
- * context and effects. The statechart decides when a step applies. The tree decides about payloads.
+ * The steps of a peer actor. Each is a pure function that takes the context and an event, and returns changes
+ * to the context and effects. The statechart decides when a step runs. Which payloads are sent is decided by
+ * the broadcast tree, not here.
  */
 import {
   abortReasonText,
@@ -37,16 +38,16 @@ export function judgeTheirHello(context: PeerContext, hello: HelloMessage): Hell
 }
 
 /**
- * The grove that a hello names. Null if there is no hello, or if the peer is still joining and so names no
- * grove.
+ * Returns the id of the grove that a hello names. Null if there is no hello, or if the peer is still joining
+ * and has no grove yet.
  */
 function groveOf(hello: HelloMessage | null): string | null {
   return hello === null || hello.grove_id === nilUuid ? null : hello.grove_id;
 }
 
 /**
- * Refuses a hello and closes the link. If the verdict has an abort reason, the peer is first sent an `abort`
- * with it.
+ * Refuses a peer's hello and closes the link. For some kinds of refusal, the peer is first sent an `abort`
+ * message with the reason.
  */
 export function refuseHello(context: PeerContext, hello: HelloEvent): PeerStep {
   const verdict = judgeTheirHello(context, hello);
@@ -76,7 +77,9 @@ function refuseOurselves({ linkId, fingerprint, boot }: PeerContext, { nonce, at
   return { changes, effects: [{ do: 'tell', event: { type: 'peer.cloned', linkId, fingerprint, at } }] };
 }
 
-/** The first hello completes the greeting. */
+/**
+ * Accepts the peer's first hello, and tells the broadcast tree and the links actor that the link is ready.
+ */
 export function greet({ linkId, fingerprint }: PeerContext, { at, ...hello }: HelloEvent): PeerStep {
   const { nonce: boot, our_seq: seq, line: termChain, recovering } = hello;
   const claimed = {
@@ -87,8 +90,8 @@ export function greet({ linkId, fingerprint }: PeerContext, { at, ...hello }: He
   return {
     changes: { hello },
     effects: [
-      // The tree hears of the greeting first, so that a joining peer gets its payload before any addresses,
-      // which it cannot use until it is a member.
+      // Tell the broadcast tree first, because it sends payloads, whereas the links actor sends addresses. A
+      // joining peer needs the payload first, because it cannot use addresses until it is a member.
       { do: 'tree', event: { type: 'link.greeted', linkId, hello } },
       { do: 'tell', event: { type: 'peer.greeted', linkId, fingerprint, boot, ...claimed, at } },
     ],
@@ -96,8 +99,8 @@ export function greet({ linkId, fingerprint }: PeerContext, { at, ...hello }: He
 }
 
 /**
- * Passes a later hello on to the broadcast tree. In it the peer announces its current payload, and whether it
- * wants new payloads pushed or only announced.
+ * Passes a hello other than the first on to the broadcast tree. With such a hello the peer announces its
+ * current payload, and says whether it wants new payloads pushed to it or only announced.
  */
 export function hearAnnouncement({ linkId }: PeerContext, hello: HelloMessage): PeerStep {
   return { changes: { hello }, effects: [{ do: 'tree', event: { type: 'link.heard', linkId, hello } }] };
@@ -116,8 +119,8 @@ export function introduce({ linkId, fingerprint, hello }: PeerContext, asked?: P
 
 // g[impl hint.metered]
 /**
- * Sends a message to the peer. If the peer is on a metered line, a `peers` message is first cut down to the
- * addresses that the peer can use.
+ * Sends a message to the peer. If the peer's connection is metered, a `peers` message is first cut down to
+ * the entries of this node and of the members that can be dialled.
  */
 export function sayToPeer({ hello, ownFingerprint }: PeerContext, { message }: PeerSay): PeerStep {
   if (message.type !== 'peers' || hello?.metered !== true) return sending({ do: 'say', event: message });
@@ -139,7 +142,10 @@ export function submitCandidate(context: PeerContext, message: VersionEvent): Pe
 }
 
 // g[impl gossip.advice]
-/** Tells the peer if its payload was parked for a date in the future. The link stays open. */
+/**
+ * If this node has postponed the peer's payload because its date is in the future, this step tells the peer.
+ * The link stays open.
+ */
 export function hearVerdict(_context: PeerContext, { outcome }: CandidateJudged): PeerStep {
   if (outcome.kind !== 'parked' || outcome.why !== 'created_in_future') return nothing;
   const reason = { other: 'created_in_future' };
@@ -152,15 +158,16 @@ export function refuseCandidate(_context: PeerContext, { outcome }: CandidateJud
 }
 
 /**
- * Closes the link of a removed member. The broadcast tree has already sent that member the payload of its
- * removal, provided that the member is able to verify it.
+ * Closes the link to a member that has been removed. If that member is able to verify the payload that
+ * removed it, the broadcast tree has already sent it that payload.
  */
 export function revoke(_context: PeerContext, { version }: PeerRevoke): PeerStep {
   return closingWith(closeCodes.revoked, revokedReason(version.seq));
 }
 
 /**
- * Whether the link stays open after an abort with this reason, because the peer has only postponed a payload.
+ * Whether an `abort` with this reason is only advice, so that the link stays open. That is the case when the
+ * peer has merely postponed a payload that is dated in the future.
  */
 export function isAdvice(reason: AbortReason): boolean {
   return typeof reason === 'object' && reason.other === 'created_in_future';

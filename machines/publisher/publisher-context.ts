@@ -16,19 +16,26 @@ export interface PublisherContext {
   current: VersionId | null;
   members: readonly string[];
   /**
-   * After a start, the publisher waits for members to report their versions. This is true once enough have
-   * reported or the wait has timed out. From then on, publishing waits only if a member reports a newer
-   * payload.
+   * After a start, the publisher waits until members have said which versions they have. This is true once
+   * that first wait has ended, because enough members have answered or the time has run out. From then on,
+   * publishing waits only if a member names a newer payload.
    */
   settled: boolean;
-  /** The members that have reported their version since the publisher started. */
+  /**
+   * The members that have said which version they have since the publisher started. The list is capped at
+   * `publishHearingsMin`, the number of members that the publisher waits for.
+   */
   heard: readonly string[];
   /**
-   * The members that reported their version after a crash, in which they may have lost a newer payload. Their
-   * reports end the publisher's wait only when all other members have reported too.
+   * The members that have named their version after a crash. Such a member may have lost a newer payload, so
+   * its word counts for less. It helps to end the publisher's wait only if every member has named its
+   * version.
    */
   recovering: readonly string[];
-  /** The newest payload that a member reported. The leader waits for this payload until it is stored here. */
+  /**
+   * The newest version that any member has said it has. If the leader lacks that version, it waits for it
+   * before it publishes.
+   */
   heardNewest: Claimed | null;
   queue: readonly PublishRequest[];
   request: PublishRequest | null;
@@ -55,9 +62,9 @@ export function hasHeardEnough(context: PublisherContext): boolean {
 }
 
 /**
- * Whether every other member has reported its version. Reports of nodes that are no longer members do not
- * count. That can happen when a restored leader gets a newer payload back from a peer, and that payload
- * removes a member.
+ * Whether every other member has said which version it has. A node that has answered and was then removed is
+ * not counted. That can happen when a leader that was restored from a backup gets back a newer payload that
+ * removes the node.
  */
 function hasHeardAll({ members, heard, recovering }: PublisherContext): boolean {
   const reported = [...heard, ...recovering].filter((fingerprint) => isListed(members, fingerprint));
@@ -65,8 +72,8 @@ function hasHeardAll({ members, heard, recovering }: PublisherContext): boolean 
 }
 
 /**
- * Whether a member reported a newer payload. Publishing before that payload is stored here would sign one
- * `seq` twice: a fork.
+ * Whether a member has said that it has a newer payload than the leader. If the leader published before it
+ * has that payload, it would sign the same `seq` a second time, which is a fork.
  */
 export function isBehind({ current, heardNewest }: PublisherContext): boolean {
   return heardNewest !== null && (current === null || isLater({ hash: '', ...heardNewest }, current));
@@ -79,8 +86,8 @@ export function skipsHold(request: PublishRequest): boolean {
 }
 
 /**
- * Finds the change that the operator wants to withdraw in the queue. Undefined if publishing it has already
- * started or finished.
+ * Looks in the queue for the change that the operator wants to withdraw. Returns undefined if that change is
+ * already being published, or has been published.
  */
 export function waitingRequest({ queue }: PublisherContext, event: RequestWithdraw) {
   return queue.find(({ requestId }) => requestId === event.requestId);

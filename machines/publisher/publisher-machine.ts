@@ -1,18 +1,22 @@
 /**
  * The leader's publisher turns changes into signed payloads.
  *
- * Members order a leader's payloads by their numbers, so a number that is signed twice gives members
- * different values under one version. A leader cannot tell from its own disk that it was restored from an old
- * backup: only the members know of later payloads. So after a start the publisher holds all changes until
- * members have said which payload they have, and again whenever one claims a newer payload. The wait has a
- * time-out, and an operator can skip it, because the members may be off or may lie.
+ * Members order a leader's payloads by their numbers. If the leader signs one number twice, members end up
+ * with different values under the same version. That could happen after the leader is restored from an old
+ * backup, which it cannot tell from its own disk: only the members know of later payloads. So after a start,
+ * the publisher holds back all changes until members have said which payload they have. It waits again
+ * whenever a member claims a newer payload. The members may be off or may lie, so the wait has a time-out,
+ * and an operator can skip it.
  *
  * In a large grove, a change may have to encrypt the keys of secrets for thousands of readers, which takes
- * seconds. Drafting then pauses after each hundred keys, so that the node can serve its links. During the
- * pause the change is back at the head of the queue, where it can be withdrawn or held like any other.
+ * seconds. The publisher then pauses after every hundred keys, so that the node can serve its links. During
+ * the pause the change is back at the head of the queue, where it can be withdrawn or held back like any
+ * other.
  *
- * What must always hold: changes are published one at a time, each on top of the last; a payload is on the
- * disk before a byte of it is sent; and a refused change uses no number and no signature.
+ * What must always hold:
+ * - Changes are published one at a time, each on top of the previous one.
+ * - A payload is on the disk before any of it is sent.
+ * - A refused change uses up no number and is never signed.
  */
 import { initialPublisherContext, publishRequestOf } from './publisher-context.ts';
 import { publisherSetup } from './publisher-setup.ts';

@@ -51,15 +51,18 @@ const { take, on } = interpreter(base).routing<PublisherToSupervisor | PayloadVe
 
 export const publisherSetup = base.extend({
   actions: {
-    /** Starts on a change at once. It can bypass the queue, which is always empty in the state `ready`. */
+    /**
+     * Starts publishing a change without queueing it. This keeps the order of changes, because the action
+     * runs only in the state `ready`, where the queue is empty.
+     */
     takeAtOnce: on('publish', (_context, event) => changing({ request: steps.requestIn(event) })),
     enqueue: on('publish', ({ queue }, event) => changing({ queue: [...queue, steps.requestIn(event)] })),
     enqueueFounding: on('found', steps.enqueueFounding),
     refuseFull: on(['publish', 'found'], steps.refuseFull),
     withdraw: on('request.withdraw', steps.withdraw),
     /**
-     * The takeover was refused, so the node does not lead. The supervisor stops this actor, and answers the
-     * changes that were waiting.
+     * Empties the queue after a refused takeover, because the node has not become the leader. The supervisor
+     * then stops this actor, and refuses the changes that were waiting.
      */
     dropQueue: take(() => changing({ queue: [] })),
     takeRequest: take(({ queue }) => changing({ request: queue[0] ?? null, queue: queue.slice(1) })),
@@ -68,7 +71,10 @@ export const publisherSetup = base.extend({
     ),
     hear: on('member.heard', steps.hear),
     noteSettled: take(() => changing({ settled: true, recovering: [] })),
-    /** Stops waiting for the newer payload that a member has reported, because it may never arrive. */
+    /**
+     * A member has claimed to have a newer payload. This stops waiting for that payload, because it may never
+     * arrive.
+     */
     giveUp: take(() => changing({ heardNewest: null })),
     markOverdue: take(({ queue }) =>
       changing({ queue: queue.map((request) => ({ ...request, isOverdue: true })) }),

@@ -1,6 +1,6 @@
 /**
- * The steps of the publisher: pure functions from the context and an event to changes of the context and
- * events for other actors.
+ * The steps of the publisher. Each is a pure function that takes the context and an event, and returns
+ * changes to the context and events for other actors.
  */
 import {
   isLater,
@@ -52,7 +52,7 @@ export function withdraw(context: PublisherContext, event: RequestWithdraw): Pub
 
 export function hear(context: PublisherContext, event: MemberHeard): PublisherStep {
   const { fingerprint, seq } = event;
-  // A member that is still joining has no payload to report.
+  // Ignore non-members, and members with `seq` 0, which are still joining and have no payload yet.
   if (seq === 0 || !isListed(context.members, fingerprint)) return nothing;
   const heardNewest = newerOf(context.heardNewest, event);
   const heard = context.heard.filter((known) => known !== fingerprint);
@@ -66,8 +66,8 @@ export function hear(context: PublisherContext, event: MemberHeard): PublisherSt
 
 // g[impl leader.one-at-a-time]
 /**
- * Adopts a new current version. A delayed event about an older version is ignored, because the next draft
- * would otherwise reuse a number.
+ * Records the version on which the next change will build. A delayed event about an older version is ignored,
+ * because the next payload would otherwise reuse a number.
  */
 export function takeCurrentVersion(
   { current }: PublisherContext,
@@ -78,8 +78,8 @@ export function takeCurrentVersion(
 
 // g[impl leader.send-first]
 /**
- * Announces a published payload. The tree gets it before the supervisor, so that members need not wait for
- * the supervisor's step.
+ * Tells the broadcast tree and the supervisor that a payload was published. The tree is told first, so that
+ * it can send the payload to members without waiting for the supervisor.
  */
 export function reportPublished(context: PublisherContext, stored: PublishStored): PublisherStep {
   const { membership, patch, membersRemoved } = stored;

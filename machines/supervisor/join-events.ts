@@ -2,8 +2,8 @@
 import type { CandidateJudged, PeerAnswered, PeerClosed } from '../peer/peer-events.ts';
 
 /**
- * A dial of the join has succeeded, and the links actor should greet the peer. `address` is the IP address
- * that answered, even if the invite gave a host name.
+ * The join has dialled an address successfully, and asks the links actor to start the exchange of hellos.
+ * `address` is the IP address that answered, even if the invite gave a host name.
  */
 export interface JoinReached {
   readonly type: 'join.reached';
@@ -12,7 +12,7 @@ export interface JoinReached {
   readonly address: string;
 }
 
-/** The link will not make the node a member: the links actor closes it. */
+/** The join has given up on this link, and asks the links actor to close it. */
 export interface JoinDropped {
   readonly type: 'join.dropped';
   readonly linkId: string;
@@ -28,14 +28,14 @@ export interface ArrivalInput {
 }
 
 /**
- * The join's `arrival` actor reports that the payload has begun to arrive, or is still arriving at the
- * minimum rate or faster.
+ * The joining node is receiving its first payload. The `arrival` actor sends this when the payload begins to
+ * arrive, and again as long as it keeps arriving at the minimum rate or faster.
  */
 export type LinkReceiving = { readonly type: 'link.receiving' };
 
 /**
- * The invite's leader has dialled this node, and the links actor greets it. Sent only while the join has no
- * link.
+ * The leader that the invite names has dialled this node, and the links actor has accepted the link. Sent
+ * only while the join has no other link.
  */
 export interface JoinDialled {
   readonly type: 'join.dialled';
@@ -44,5 +44,5 @@ export interface JoinDialled {
 }
 
 export type JoinToLinks = JoinReached | JoinDropped;
-/** The events about the join's link that the links actor sends to the join. */
+/** The events that the links actor sends to the join machine. All are about the link that the join uses. */
 export type ToJoin = JoinDialled | PeerAnswered | CandidateJudged | PeerClosed;

@@ -1,4 +1,7 @@
-/** How an address of an invite can fail, and what the operator is told when all addresses have failed. */
+/**
+ * The ways in which a join can fail at one address of the invite, and what the operator is told when it has
+ * failed at all of them.
+ */
 import {
   abortReasonText,
   closeCodeName,
@@ -15,12 +18,15 @@ import type { CandidateJudged, PeerClosed } from '../peer/peer-events.ts';
 export interface JoinFailure {
   readonly address: string;
   /**
-   * A short name for the failure. It is the kind of a failed dial, an abort reason, the name of a close code,
-   * or the reason why the received payload cannot be used.
+   * A short name for the failure. Depending on how far the join got, it is the kind of dial error, the reason
+   * in an `abort` message, the name of a close code, or why the received payload is unusable.
    */
   readonly kind: string;
   readonly detail: string;
-  /** If the member refused the join because a version does not list this node, the number of that version. */
+  /**
+   * Set if the join failed because some version does not list this node as a member. It is the `seq` of that
+   * version.
+   */
   readonly seq?: number;
   readonly isOwnAddress?: true;
 }
@@ -44,7 +50,10 @@ const silentKinds: readonly string[] = [
 const busyKinds: readonly string[] = ['busy', 'shutting_down'];
 
 // g[impl membership.join-failures]
-/** The answer to a join that failed: the most informative failure in words, and all failures as details. */
+/**
+ * Builds the refusal for a failed join. Its message describes the most informative failure, and its details
+ * list all failures.
+ */
 export function joinRefusal(join: FailedJoin): Refusal {
   const failures = join.failures.map(({ address, kind, detail, seq }) => ({
     address,
@@ -56,8 +65,8 @@ export function joinRefusal(join: FailedJoin): Refusal {
   const has = (...kinds: string[]) => failures.find(({ kind }) => kinds.includes(kind));
   const named = (code: Refusal['code'], message: string): Refusal => ({ code, message, details });
   if (has('below-floor')) return named('requirements_invalid', has('below-floor')?.detail ?? '');
-  // If a node with another key answers at one of the leader's addresses, the leader counts as not reached.
-  // The address may be a private one, which belongs to an unrelated node in this network.
+  // Treat a wrong fingerprint like no answer at all. The leader's address may be a private one, which in this
+  // node's network belongs to an unrelated node.
   const isLeaderMissed = failures.every(
     ({ kind }) => silentKinds.includes(kind) || kind === 'wrong_fingerprint',
   );
@@ -109,8 +118,9 @@ export function joinRefusal(join: FailedJoin): Refusal {
 }
 
 /**
- * Whether a failed join shows that this node was removed after the version `listedSeq`: a member closed the
- * link with `revoked`, or sent a version that does not list this node.
+ * Whether a failed join shows that this node has been removed from the grove since the version `listedSeq`.
+ * There are two signs of that: a member closed the link with `revoked`, or sent a version that does not list
+ * this node.
  */
 export function failedAsRemoved({ details }: Refusal, listedSeq: number): boolean {
   const { failures = [] } = (details ?? {}) as { readonly failures?: readonly JoinFailure[] };
@@ -135,8 +145,8 @@ export function failureOfEnd(event: PeerClosed): Omit<JoinFailure, 'address'> {
 }
 
 /**
- * Describes why the join cannot use the payload that it received. Null if the applier's outcome does not end
- * the attempt.
+ * Describes why the join cannot use the payload that it has received. Returns null if the applier's verdict
+ * is no reason to give up on this link.
  */
 export function failureOfVerdict(outcome: CandidateJudged['outcome']): Omit<JoinFailure, 'address'> | null {
   switch (outcome.kind) {

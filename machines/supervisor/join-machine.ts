@@ -1,7 +1,9 @@
 /**
- * One join: it tries the addresses of an invite until one of them sends a payload that makes the node a
- * member. On success the supervisor leaves its state `joining`, which stops this machine. So the machine
- * produces an output only when the join fails, and that output is the reason.
+ * Runs one join. It tries the addresses of an invite until a peer sends a payload that makes this node a
+ * member.
+ *
+ * On success the supervisor leaves its state `joining`, which stops this machine. So the machine produces an
+ * output only when the join fails, and that output is the reason.
  */
 import { assign, enqueueActions, or, sendTo, setup, stateIn } from 'xstate';
 import { joinRetriesMax } from '../../src/node/protocol/index.ts';
@@ -25,11 +27,12 @@ export interface JoinInput {
   /** The leader that the invite names. */
   readonly leaderFingerprint: string;
   readonly targets: JoinRequest['targets'];
-  /** The leader is dialling this node, and has not connected yet. */
+  /** True while the join waits for the leader to dial this node. */
   readonly leaderDials?: boolean;
   /**
-   * If set, an address that refuses the join is not dialled again. Such retries normally give a new invite
-   * time to reach all members, which a member that rejoins after rebuilding its database does not need.
+   * If set, a member that refuses the join is not dialled again. A join normally retries, because a new
+   * invite needs time to reach all members. That is unnecessary for a member that rejoins after rebuilding
+   * its database, because the others already know it.
    */
   readonly asksOnce?: boolean;
 }
@@ -38,11 +41,11 @@ export interface JoinContext extends JoinInput {
   /** The failures so far, at most one for each address. */
   readonly failures: readonly JoinFailure[];
   /**
-   * How often the join has dialled members again that had refused it, perhaps because they did not know the
-   * invite yet.
+   * A member may refuse the join because it has not heard of the invite yet, so the join dials it again. This
+   * counts those retries.
    */
   readonly retries: number;
-  /** The open link, and the address of the invite that it came from. */
+  /** The link that the join uses, and the address in the invite that was dialled to open it. */
   readonly link: { readonly linkId: string; readonly address: string } | null;
   readonly timedOut: boolean;
 }
@@ -50,7 +53,10 @@ export interface JoinContext extends JoinInput {
 type DialsDone = { readonly type: 'xstate.done.actor.dial.invite'; readonly output: DialAttemptOutput };
 export type JoinEvent = ToJoin | LinkReceiving | DialsDone;
 
-/** Refusals by a member that may not have received the payload with our invitation yet. */
+/**
+ * The kinds of refusal that may be temporary, because the member may not have received the payload that
+ * invites this node yet.
+ */
 const earlyKinds: readonly string[] = ['unauthorised', 'not-listed'];
 
 const giveUpLink = { target: '#join.trying.linked.closing', actions: ['noteSilence', 'dropSilent'] } as const;
@@ -106,8 +112,8 @@ export const joinMachine = setup({
       const { outcome } = expectType(event, 'candidate.judged');
       const failure = failureOfVerdict(outcome);
       if (failure !== null) enqueue.assign(failLink(context, failure));
-      // If the payload was refused, the peer actor closes the link itself and tells the peer why, so the join
-      // need not close it.
+      // If this node has refused the payload, the peer actor tells the peer why and closes the link. So the
+      // join need not close it.
       if (outcome.kind === 'refused') return;
       enqueue.sendTo(toLinksActor, dropped(context, 'this version does not list this node'));
     }),
@@ -137,8 +143,8 @@ export const joinMachine = setup({
     trying: {
       initial: 'choosing',
       after: { joinTimeout: { target: 'failed', actions: 'noteTimeout' } },
-      // The join and its link should time out only when nothing arrives. So while a payload keeps arriving,
-      // `trying` is entered again, which restarts both timers.
+      // A join should not time out while a large payload is still arriving. So each `link.receiving`
+      // re-enters `trying`, which restarts the time-outs of both the join and its link.
       on: {
         'link.receiving': { guard: 'awaitsPayload', target: '.linked.awaitingRest', reenter: true },
         'join.dialled': { target: '.linked', actions: 'noteDialled' },
@@ -184,7 +190,8 @@ export const joinMachine = setup({
               after: { joinStallTimeout: giveUpLink },
               on: { 'peer.answered': 'answered' },
             },
-            // No time-out here: verifying and storing a payload may take long on a slow machine.
+            // The payload has arrived. This state has no time-out of its own, because verifying and storing a
+            // payload may take long on a slow machine. The time-out of the whole join still applies.
             answered: {},
             closing: { on: { 'candidate.judged': {} } },
           },
@@ -205,8 +212,8 @@ function remaining({ targets, failures }: JoinContext): JoinContext['targets'] {
 }
 
 /**
- * Whether a member has refused the join, perhaps only because it has not heard of the invite yet. The leader
- * always knows its invites, so its refusal is final.
+ * Whether a member other than the leader has refused the join, perhaps only because it has not heard of the
+ * invite yet. A refusal by the leader is final, because the leader knows all invites.
  */
 function hasEarlyRefusal({ targets, failures, leaderFingerprint }: JoinContext): boolean {
   return failures.some(({ address, kind }) => {
@@ -216,8 +223,8 @@ function hasEarlyRefusal({ targets, failures, leaderFingerprint }: JoinContext):
 }
 
 /**
- * Records the first failure of the join's link, which is the cause. The close that follows is only a
- * consequence, and is not recorded.
+ * Records why the join's link has failed. Only the first failure is kept, because it is the cause. The close
+ * of the link that follows is just a consequence.
  */
 function failLink(
   { link, failures }: JoinContext,

@@ -1,7 +1,7 @@
 /**
- * The supervisor's steps in a change of groves. The node leaves its grove, whose data stay in the store, and
- * joins or founds the next one. If that fails, it returns to the old grove. The operator gets a single
- * answer, once the node is in one of the two groves.
+ * The supervisor's steps for moving from one grove to another. The node leaves its grove, but keeps that
+ * grove's data in the store. It then joins or founds the next grove, and returns to the old one if that
+ * fails. The operator gets a single answer, once the node is in one of the two groves.
  */
 
 import { nothing } from '../step.ts';
@@ -20,9 +20,9 @@ export function changeOf({ changing }: SupervisorContext): GroveChange {
 
 // g[impl membership.instead]
 /**
- * Is applied to every step while the node changes groves, and looks for the answer to the request to join or
- * found the next grove. A success ends the change. A refusal is held back until the node has returned to its
- * old grove.
+ * Runs after every step while the node moves to another grove. It checks whether the step answers the
+ * operator's request to join or found that grove. A success completes the move. A refusal is held back, and
+ * the operator gets it only once the node is back in its old grove.
  */
 export function withChangeOfGroves({ changing }: SupervisorContext, step: SupervisorStep): SupervisorStep {
   if (changing == null || 'changing' in step.changes) return step;

@@ -1,13 +1,17 @@
 /**
- * The children that other layers add to the supervisor. The supervisor knows only their names and their
- * `ChildTerms`, and nothing of their work.
+ * Supervises the child actors that other layers of the program add to the supervisor. The supervisor knows
+ * only their names and their `ChildTerms`, and nothing about their work.
  *
- * A vital child is replaced at once, like a service, and its failure counts towards the node's limit of
- * restarts. The node can publish and apply versions without the children that are not vital, so their
- * failures do not count. But a child that throws at its start must not be replaced in an endless loop. So
- * each child that is not vital has its own count of consecutive failures, and is replaced after a pause that
- * doubles with that count. A replacement that works for `restartForgiven` clears the count. Such a child has
- * at most one timer. While the node has given up, neither the child nor its timer runs.
+ * A vital child is treated like the node's own actors. It is replaced at once when it fails, and the node
+ * gives up if that happens too often.
+ *
+ * The node can publish and apply versions without its non-vital children, so their failures never make it
+ * give up. But a child that throws as soon as it starts must not be replaced in a tight loop. So each
+ * non-vital child has its own count of consecutive failures, and is replaced after a pause that doubles with
+ * that count. The count is cleared once a replacement has worked for `restartForgiven`.
+ *
+ * A non-vital child has at most one timer, either for the pause or for clearing the count. While the node has
+ * given up, neither the child nor its timer runs.
  */
 import { backOffMs, errorClass, errorText } from '../../src/node/protocol/index.ts';
 import type { ChildHappened, ChildRequest, ChildrenSet, ChildSettled, ChildTerms } from '../child-events.ts';
@@ -41,7 +45,10 @@ export function ofLifetime(lifetime: ChildTerms['lifetime']): Choice {
   return (child) => child.lifetime === lifetime;
 }
 
-/** Selects the added children that start and stop together with the node's own actors (the services). */
+/**
+ * Of the children that other layers have added, selects those that start and stop together with the node's
+ * own actors (the services).
+ */
 export function besideServices({ awaitsCatchUp }: SupervisorContext): Choice {
   return ({ lifetime }) => lifetime === 'always' || (lifetime === 'caught-up' && !awaitsCatchUp);
 }
@@ -117,7 +124,10 @@ export function settleRequest(
   };
 }
 
-/** Refuses the unanswered requests of a stopped child, or those of all children if no name is given. */
+/**
+ * A child has stopped, so this refuses the requests that it has not answered. Without a name, it does so for
+ * all children.
+ */
 export function loseRequests({ childRequests }: SupervisorContext, name?: string): SupervisorStep {
   const lost = childRequests.filter(({ child }) => child === (name ?? child));
   return {

@@ -1,6 +1,6 @@
 /**
- * The supervisor's part of a join: it begins the join and answers the operator. A node that is already a
- * member only learns addresses from an invite.
+ * The supervisor's part in a join: it starts the join, and answers the operator when the join ends. If the
+ * node is already a member of the invite's grove, it only takes the addresses from the invite.
  */
 import { isListed, type MembershipSummary } from '../../src/node/protocol/index.ts';
 import type { Refusal } from '../../src/node/protocol/types.ts';
@@ -32,8 +32,9 @@ export function joinInput({ join }: SupervisorContext): JoinInput {
   const { pin, targets, callers } = join;
   const isRejoin = callers !== undefined;
   const input = { leaderFingerprint: pin.leaderFingerprint, targets, ...(isRejoin && { asksOnce: true }) };
-  // A member that rejoins after rebuilding its database may know no address to dial. Its join then waits to
-  // be dialled. If the join failed at once, it would close the link of any member that has dialled in.
+  // A member that rejoins after rebuilding its database may know no address to dial. The join must then wait
+  // for other members to dial in. Otherwise it would fail at once, and close any link that a member has just
+  // opened.
   return join.leaderDials === true || targets.length === 0 ? { ...input, leaderDials: true } : input;
 }
 
@@ -51,8 +52,8 @@ export function settleJoined(context: SupervisorContext, { membership }: Payload
         event: { type: 'grove.peer-connected', fp, direction, address },
       }),
     );
-  // Subscribe the dial loop again: it did not know the members when the join's link opened, and so missed
-  // that link.
+  // Tell the dial loop about the open links again. It ignored the link of the join, because it did not know
+  // the peer as a member when that link opened.
   const up: SupervisorEffect[] = [{ do: 'tell-links' }, ...connected, subscribe('dialLoop')];
   // Keep the invite's addresses in the address book for later dials.
   const rows = configuredRows(join.targets);
@@ -69,7 +70,7 @@ export function settleJoined(context: SupervisorContext, { membership }: Payload
 
 /**
  * Refuses a join after every address has failed or the time has run out. If the store cannot be written, the
- * refusal names that as the more likely cause.
+ * refusal gives that as the reason, because it is the more likely cause.
  */
 export function failJoin(context: SupervisorContext, refusal: Refusal): SupervisorStep {
   const { degraded } = context;
@@ -105,18 +106,22 @@ function giveUpJoin(context: SupervisorContext, reason: Refusal): SupervisorStep
 }
 
 // g[impl membership.join-again]
-/** Whether the invite is for the node's own grove. Then the node only learns new addresses from it. */
+/**
+ * Whether the invite is for the grove that the node is already in. If so, the node only takes new addresses
+ * from the invite.
+ */
 export function isOwnGrove({ membership }: SupervisorContext, { pin }: JoinRequest): boolean {
   if (membership === null) return false;
-  // The leader may have changed after the invite was made, so the grove's id decides.
+  // Compare the grove's id if the invite has one, because the leader may have changed since the invite was
+  // made.
   if (pin.groveId !== null) return pin.groveId === membership.groveId;
   return pin.leaderFingerprint === membership.leaderFingerprint;
 }
 
 // g[impl dial.told]
 /**
- * Saves the given addresses in the address book and on the disk. Members that have no link are dialled at
- * them at once.
+ * Saves the given addresses in the address book and on the disk. Any of these members that has no link is
+ * dialled at once.
  */
 export function learnAddresses(
   context: SupervisorContext,
@@ -125,8 +130,8 @@ export function learnAddresses(
   const { membership, input } = context;
   if (membership === null) return nothing;
   const { groveId, leaderFingerprint, members, version, role } = membership;
-  // A node that does not lead also accepts addresses of nodes that are not in its list of members, because it
-  // may have missed the version that added a new hub.
+  // The leader accepts only addresses of members. Any other node also accepts addresses of unknown nodes,
+  // because it may have missed the version that added a new hub.
   const rows = configuredRows(event.targets).filter(
     ({ fingerprint }) =>
       fingerprint !== input.ownFingerprint && (role !== 'leader' || isListed(members, fingerprint)),

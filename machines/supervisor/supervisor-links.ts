@@ -1,6 +1,6 @@
 /**
- * The supervisor and the network: events of the links actor, the members that the dial loop may dial, and the
- * address book.
+ * The supervisor's steps that concern the network. They handle events from the links actor, tell the dial
+ * loop which members it may dial, and keep the address book.
  */
 import type { SavedRow } from '../../src/node/protocol/dialling/book.ts';
 import { isListed, revocationReportsMin } from '../../src/node/protocol/index.ts';
@@ -52,7 +52,7 @@ export function passWorldChange(
   if (what === 'clock') return sending(clockMoved);
   const { listensOnLoopback } = input;
   return {
-    // Keep the new addresses in the input, so that a restarted dial loop begins with them.
+    // Keep this node's new addresses in `input`, so that the dial loop gets them again if it is restarted.
     changes: { input: { ...input, ownAddresses } },
     effects: [
       clockMoved,
@@ -76,23 +76,27 @@ export function restDialling(_context: SupervisorContext): SupervisorStep {
 
 // g[impl membership.return]
 /**
- * A revoked node that remembers no former members dials only the leader, because the leader always knows a
- * new invitation. The pauses between its dials grow with each refusal.
+ * Makes a revoked node dial only the leader, which is sure to know if the node is invited again. The pauses
+ * between dials grow with each refusal. A revoked node that keeps a list of `formerMembers` dials those
+ * instead.
  */
 export function dialLeader(context: SupervisorContext): SupervisorStep {
   const members = membersToDial(context);
   return sending({ do: 'dialLoop', event: { type: 'members.changed', members } });
 }
 
-/** Tells the dial loop which members it may dial, and whether this node leads and so needs more links. */
+/**
+ * Builds the event that tells the dial loop which members it may dial. The event also says whether this node
+ * is the leader, which needs more links than other members.
+ */
 export function membersChangedOf({ members, role }: Membership): MembersChanged {
   const event = { type: 'members.changed' as const, members };
   return role === 'leader' ? { ...event, leads: true } : event;
 }
 
 /**
- * On a revoked node, makes the applier drop its queued payloads. The applier is then given the stored payload
- * again, so that only a newer payload can end the revocation.
+ * Resets the applier after this node has been revoked, so that it drops its queued payloads. The applier is
+ * then told the stored payload again, so that only a newer payload can end the revocation.
  */
 export function restApplier({ membership }: SupervisorContext): SupervisorStep {
   const lost: SupervisorEffect = { do: 'applier', event: { type: 'membership.lost' } };
@@ -101,7 +105,8 @@ export function restApplier({ membership }: SupervisorContext): SupervisorStep {
 }
 
 /**
- * Sends address-book rows to the store writer, and keeps each member's latest row for a restarted dial loop.
+ * Sends changed rows of the address book to the store writer. The supervisor also keeps a copy of each row,
+ * in case it has to restart the dial loop.
  */
 export function storeBookRows(
   { book, membership, formerMembers }: SupervisorContext,
@@ -118,8 +123,8 @@ export function storeBookRows(
 const formerRowsMax = 64;
 
 /**
- * Bounds the address book. It keeps the rows of all current members, and those of the most recently connected
- * former members, who may be invited again.
+ * Limits the size of the address book. It keeps the rows of all current members. Of the former members it
+ * keeps only those that were connected most recently, because they may be invited again.
  */
 export function boundedBook(
   rows: readonly SavedRow[],

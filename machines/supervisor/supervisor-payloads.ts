@@ -1,6 +1,6 @@
 /**
- * The supervisor and payloads: what follows from a new current payload, and which events operators receive
- * about it.
+ * The supervisor's steps for payloads. When a new payload comes into force, they update the other actors and
+ * emit the events for operators.
  */
 import {
   abortReasonText,
@@ -48,8 +48,8 @@ function received(peer_fp: string, seq: number): SupervisorEffect {
 }
 
 /**
- * Adopts a payload from a peer that the applier has stored. It updates the context, and tells the tree, the
- * links actor, the dial loop and the publisher.
+ * The applier has stored a payload that came from a peer. This updates the context, and tells the broadcast
+ * tree, the links actor, the dial loop and the publisher.
  */
 export function takeApplied(context: SupervisorContext, event: PayloadApplied): SupervisorStep {
   const { membership, revokesUs } = event;
@@ -62,14 +62,15 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
     const stored = formerMembers.length > 0 ? [tellTree(membership)] : [];
     return { changes: taken, effects: [...reports, ...stored, tellLinks] };
   }
-  // A leader that was restored from a backup gets its own newer payloads back from members. The publisher
-  // must know of such a payload, so that it publishes the next change on top of it.
+  // A leader that was restored from a backup gets its own newer payloads back from members. Tell the
+  // publisher about such a payload, so that the next change builds on it.
   const toPublisher: SupervisorEffect = {
     do: 'publisher',
     event: { type: 'membership.changed', membership },
   };
-  // A new payload can make peers' reports of this node's removal obsolete. The links actor drops them too,
-  // but the supervisor cannot wait for that, because its next state depends on them.
+  // Peers may have claimed that this node was removed, and a new payload can disprove those claims. The links
+  // actor will drop the claims and tell the supervisor. But the supervisor's next state depends on them, so
+  // it drops them from its own copy right now.
   return {
     changes: { revocationReporters: removalReportersAfter(context, membership), ...taken },
     effects: [...reports, ...spread(context, event), toPublisher],
@@ -87,15 +88,16 @@ function reportTaken(context: SupervisorContext, event: PayloadApplied): readonl
 }
 
 /**
- * The members that a removed node keeps asking for a newer payload: those of the last payload that listed the
- * node.
+ * A removed node keeps asking other members for a newer payload, which might undo the removal. This returns
+ * whom it asks: the members of the last payload that still listed the node.
  */
 function formerMembersOf({ membership, revoked, formerMembers }: SupervisorContext): readonly string[] {
   return revoked ? formerMembers : (membership?.members ?? []);
 }
 
 /**
- * Takes the leader's own new payload into the context. The publisher has stored it and handed it to the tree.
+ * This node has published a new payload as the leader. This updates the context and tells the other actors.
+ * The publisher has already stored the payload, and handed it to the broadcast tree.
  */
 export function takePublished(context: SupervisorContext, event: PayloadPublished): SupervisorStep {
   const { membership, actor } = event;
@@ -127,8 +129,9 @@ function bookAfter(
 
 // g[impl membership.trust]
 /**
- * Tells the tree, the links actor and the dial loop of a new payload. The order matters: removed members get
- * their notice first, then the trust gate shuts them out, and then the remaining peers learn of the payload.
+ * Tells the broadcast tree, the links actor and the dial loop about a new payload. If the payload removes
+ * members, the order matters. First the removed members are sent the payload, then their links are closed,
+ * and only then are the remaining peers told.
  */
 function spread(context: SupervisorContext, event: PayloadApplied | PayloadPublished): SupervisorEffect[] {
   const { membership, membersAdded, membersRemoved } = event;
@@ -155,9 +158,9 @@ function spread(context: SupervisorContext, event: PayloadApplied | PayloadPubli
 
 // g[impl removal.sent-nothing-else]
 /**
- * Whether the new version directly follows the previous one. A removed member is sent the new version only in
- * that case. If versions were skipped, the new one may contain values that were set after the member's
- * removal.
+ * Whether the new version directly follows the previous one. Only in that case is a removed member sent the
+ * new version. If this node has skipped versions, the new one may contain values that were set after the
+ * removal, which the removed member must not see.
  */
 function followsDirectly(
   { membership }: SupervisorContext,
@@ -221,8 +224,8 @@ function reportReplaced(
 
 // g[impl leader.recovery]
 /**
- * Tells operators when a leader has received a newer payload of its own from a member, which means that it
- * was restored from a backup.
+ * A leader that was restored from a backup may get one of its own newer payloads back from a member. In that
+ * case this tells operators that the leader has recovered its state.
  */
 export function reportRecovered(context: SupervisorContext, event: PayloadApplied): SupervisorStep {
   if (context.membership?.role !== 'leader' || event.membership.role !== 'leader' || event.revokesUs)
@@ -239,8 +242,8 @@ export function reportRejected(_context: SupervisorContext, event: PayloadReject
       event: { type: 'grove.payload-rejected', peer_fp: fingerprint, reason: abortReasonText(reason) },
     },
   ];
-  // Tell the tree not to request a refused payload again, unless it was refused for a bad signature. A
-  // correctly signed copy has the same hash, and must not be blocked.
+  // Tell the broadcast tree not to request this payload again. The exception is a payload with a bad
+  // signature: a correctly signed copy has the same hash, and must not be blocked.
   if (hash !== '' && reason !== 'signature_invalid') {
     const forMs = event.setAside ? null : refusedPayloadMs;
     effects.push({ do: 'tree', event: { type: 'payload.refused', hash, forMs } });
@@ -249,7 +252,10 @@ export function reportRejected(_context: SupervisorContext, event: PayloadReject
 }
 
 // g[impl gossip.fork]
-/** Tells operators of a fork. The leader also republishes, because its next version resolves the fork. */
+/**
+ * Tells operators of a fork. If this node is the leader, it also publishes its state again, because a version
+ * with a higher number resolves the fork.
+ */
 export function reportFork(context: SupervisorContext, event: ForkDetected): SupervisorStep {
   const { seq, hashes, fingerprint } = event;
   const effects: SupervisorEffect[] = [
@@ -283,8 +289,9 @@ export function settleRefusedPublish(context: SupervisorContext, event: PublishR
   const size =
     typeof current_bytes === 'number' && typeof cap_bytes === 'number' ? { current_bytes, cap_bytes } : {};
   const answer = settle(requestId, { ok: false, reason: refusal });
-  // If the change was refused only because it has to be reviewed against a newer version, operators get no
-  // event about a rejection. The caller reviews the change and submits it again.
+  // A change is also refused if the caller reviewed it against a version that is no longer current. Operators
+  // get no event about that kind of refusal, because the caller simply reviews the change and submits it
+  // again.
   const isToReview = refusal.details?.needs_review === true;
   const rejected = { type: 'grove.publish-rejected', reason: refusal.message, ...size, actor } as const;
   const effects: SupervisorEffect[] = isToReview ? [answer] : [{ do: 'emit', event: rejected }, answer];
@@ -296,7 +303,10 @@ export function settleUnchanged(context: SupervisorContext, { requestId }: Publi
   return { changes: answered(context, requestId), effects: [settle(requestId, { ok: true, value })] };
 }
 
-/** The answer to a request that succeeded: grove, version, leader and member count of the current payload. */
+/**
+ * Builds the answer to a successful request: the grove's id, and the `seq`, leader and number of members of
+ * the current payload.
+ */
 function heldValue({ membership }: Pick<SupervisorContext, 'membership'>): MembershipSummary & MemberCount {
   return {
     grove_id: membership?.groveId ?? '',
@@ -311,8 +321,9 @@ export function acceptJump(_context: SupervisorContext, event: JumpAccept): Supe
 }
 
 /**
- * Answers the operator's request to accept a parked payload. If the first attempt to store that payload
- * failed, the operator was answered then, and gets no second answer.
+ * Answers an operator who asked to apply a payload although its `seq` jumps too far ahead. If the first write
+ * of that payload failed, the operator already got that error, and gets no second answer when a retry
+ * succeeds.
  */
 export function settleJump(context: SupervisorContext, { requestId, refusal }: JumpSettled): SupervisorStep {
   if (context.accepting !== requestId) return nothing;

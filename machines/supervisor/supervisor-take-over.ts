@@ -1,6 +1,6 @@
 /**
- * The supervisor and a takeover by this node: when it is refused, and how the node waits for members before
- * it publishes.
+ * The supervisor's steps for making this node the leader (a takeover). They decide when a takeover is
+ * refused, and make the node wait for members before it publishes.
  */
 import type { Refusal } from '../../src/node/protocol/types.ts';
 import type { Membership, Publish } from '../events.ts';
@@ -19,8 +19,8 @@ export function isTakeOver(event: SupervisorEvent): event is Publish {
 }
 
 /**
- * With the recovery key or `--although-removed`, a takeover does not wait for members and ignores reports of
- * this node's removal.
+ * Whether the takeover was asked for with the recovery key or with `--although-removed`. Such a takeover does
+ * not wait for members, and ignores their claims that this node was removed.
  */
 export function overridesMembers({ change }: Pick<Publish, 'change'>): boolean {
   return change.kind === 'take-over' && (change.recovery !== undefined || change.althoughRemoved === true);
@@ -28,9 +28,9 @@ export function overridesMembers({ change }: Pick<Publish, 'change'>): boolean {
 
 // g[impl removal.no-take-over]
 /**
- * Whether this node is revoked, or some member says so. One member's word is enough to refuse a takeover. The
- * operator can override a wrong refusal, whereas a takeover by a removed node would undo every change since
- * its removal.
+ * Whether this node is revoked, or some member says that it is. The word of a single member is enough to
+ * refuse a takeover, because a wrong refusal is cheap: the operator can override it. But a takeover by a
+ * removed node would undo every change since its removal.
  */
 export function knowsOfRemoval({ revoked, revocationReporters }: SupervisorContext): boolean {
   return revoked || revocationReporters.length > 0;
@@ -70,22 +70,27 @@ export function endSeeking(): SupervisorStep {
   return sending({ do: 'dialLoop', event: { type: 'members.seek', replacing: null } });
 }
 
-/** Whether the publisher's answer belongs to the takeover, which is the first of the pending requests. */
+/**
+ * Whether this event from the publisher answers the takeover itself, and not a change that is queued after
+ * it. The takeover is always the first pending request.
+ */
 export function answersTakeOver({ publishing }: SupervisorContext, event: SupervisorEvent): boolean {
   return 'requestId' in event && event.requestId === publishing[0];
 }
 
 // g[impl removal.no-take-over]
 /**
- * Refuses the takeover and the changes that are queued after it. The node has learnt of its own removal while
- * it waited for members to report their versions.
+ * While the takeover was waiting for members, the node has learnt that it was removed from the grove. This
+ * refuses the takeover, and the changes that are queued after it.
  */
 export function refuseAsRemoved({ publishing }: SupervisorContext): SupervisorStep {
   const effects = publishing.map((requestId) => settle(requestId, { ok: false, reason: removedRefusal }));
   return { changes: { publishing: [] }, effects };
 }
 
-/** Whether the event adds a member to those that say that this node was removed. */
+/**
+ * Whether the event brings a new claim that this node was removed, from a member that had not said so before.
+ */
 export function hearsOfRemoval({ revocationReporters }: SupervisorContext, event: SupervisorEvent): boolean {
   const reporters = event.type === 'links.changed' ? event.changes.revocationReporters : undefined;
   return reporters?.some((reporter) => !revocationReporters.includes(reporter)) ?? false;
@@ -98,8 +103,8 @@ export function isNext(membership: Membership | null, ownFingerprint: string): b
 
 // g[impl terms.hand-over]
 /**
- * Takes over a grove that the leader has handed to this node. Like a leader that has just started, the node
- * first waits for members to report their versions.
+ * Starts a takeover because the leader has handed the grove over to this node. Like a leader that has just
+ * started, the node first waits until members have said which versions they have.
  */
 export function takeHandedOver(context: SupervisorContext): SupervisorStep {
   const event: Publish = {

@@ -1,10 +1,12 @@
 /**
  * Joins a grove with the enrolment token from the option `join`, if the node is not in a grove yet.
  *
- * The node keeps asking the leader to admit it, even after a refusal: an operator may still invite it, and
- * there may be nobody on site to restart it. Each try begins by reading the token, because the token's file
- * may have changed, and an operator may have made the node a member meanwhile. The token is a secret, so it
- * stays with the provided actions and actors, and is in no context and no event.
+ * The node keeps asking the leader to admit it, even after a refusal. An operator may still invite it, and
+ * there may be nobody on site to restart it.
+ *
+ * Each try begins by reading the token again and checking that it is still needed. The token's file may have
+ * changed, or an operator may have made the node a member in the meantime. The token is a secret, so only the
+ * actions and actors that do the IO see it. It never appears in the context or in an event.
  */
 
 import { setup } from 'xstate';
@@ -25,15 +27,17 @@ export interface TokenJoinContext {
 export type TokenReading =
   | { readonly type: 'token.read' }
   | { readonly type: 'token.unfit'; readonly detail: string }
-  /** The token is not needed, because the node is already a member or has left the token's grove. */
+  /**
+   * The token is not needed. Either the node is already a member, or it has left the token's grove before.
+   */
   | { readonly type: 'token.needless' };
 
 export type TryFailed = {
   readonly type: 'try.failed';
   readonly detail: string;
   /**
-   * True if the leader refused the node, which only an operator can change. False if the leader was busy or
-   * could not be reached.
+   * True if the leader has refused the node, so that no try will succeed until an operator acts. False if the
+   * leader was busy or could not be reached.
    */
   readonly isRefusal: boolean;
   /** A random number from 0 to 1, for the jitter of the pause. */
@@ -46,7 +50,7 @@ export type TokenJoinEvent =
 export interface TokenWarning {
   /**
    * The kind of warning. A `retry` warning is only logged. The other kinds are also passed to the program
-   * that runs the node, because that program may have no log.
+   * that hosts the node, because that program may not keep a log.
    */
   readonly about: 'unfit' | 'retry' | 'refusal' | 'delay';
   readonly problem: string | null;
@@ -54,9 +58,9 @@ export interface TokenWarning {
 }
 
 /**
- * The node retries its enrolment quickly until the leader has refused it this many times, which takes about
- * an hour. An operator who is setting up the machine will admit it within that time. After that, the node
- * retries rarely to save traffic.
+ * The node retries quickly until the leader has refused it this many times, which takes about an hour. That
+ * is long enough for an operator who is setting up the machine to admit it. After that, the node retries
+ * rarely, to save traffic.
  */
 const eagerRefusalsMax = 60;
 

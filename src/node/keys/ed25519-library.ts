@@ -1,14 +1,14 @@
 /**
- * What the signer needs of a native Ed25519 library. The signer checks the form of keys and signatures before
- * each call.
+ * The interface between the signer and a native Ed25519 library. The signer checks that keys and signatures
+ * are well-formed before it calls the library.
  */
 import type { KeyObject } from 'node:crypto';
 
 type SignWithKey = (message: Uint8Array) => Buffer;
 
 /**
- * Verifies a signature. It must check the equation of RFC 8032 without the cofactor, so that all nodes agree
- * about each signature.
+ * Verifies a signature. RFC 8032 allows two verification equations, which disagree on some signatures. An
+ * implementation must use the one without the cofactor, so that all nodes agree.
  */
 export type VerifyWithKey = (signature: Uint8Array, message: Uint8Array) => boolean;
 

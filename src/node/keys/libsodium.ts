@@ -1,6 +1,6 @@
 /**
- * Ed25519 from libsodium, through the optional package `sodium-native`. Its speed matters, because every
- * payload waits for a verification at each hop.
+ * Ed25519 from libsodium, through the optional package `sodium-native`. Speed matters here, because each node
+ * on a payload's route verifies the payload before it forwards it.
  */
 import { createRequire } from 'node:module';
 import { decodeHex, refuseOlderNode } from '../protocol/index.ts';
@@ -43,8 +43,8 @@ function libraryOf(sodium: Sodium): Ed25519Library {
       const secretKey = Buffer.alloc(secretKeyBytes);
       const seed = seedOf(privateKey);
       sodium.crypto_sign_seed_keypair(Buffer.alloc(publicKeyBytes), secretKey, seed);
-      // Wipe the seed, because its memory is part of Node's shared buffer pool, where other buffers could
-      // expose it.
+      // Wipe the seed. It is stored in Node's shared buffer pool, so it could otherwise leak through another
+      // buffer.
       seed.fill(0);
       return (message) => {
         const signature = Buffer.allocUnsafe(signatureBytes);

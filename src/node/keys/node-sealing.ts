@@ -12,7 +12,9 @@ import {
 } from 'node:crypto';
 import type { Agree, Sealing } from '../protocol/index.ts';
 
-/** The DER prefix of a PKCS#8 X25519 key, which the key's 32 bytes follow (RFC 8410). */
+/**
+ * The fixed start of an X25519 private key in PKCS#8 DER format (RFC 8410). The key's 32 bytes come after it.
+ */
 const pkcs8Head = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
 export const nodeSealing: Sealing = {
@@ -25,7 +27,9 @@ export const nodeSealing: Sealing = {
   hmacSha256: (key, message) => createHmac('sha256', key).update(message).digest(),
 };
 
-/** Returns the X25519 key agreement for a private key of 32 bytes. */
+/**
+ * Returns a function that performs X25519 key agreement between this 32-byte private key and a public key.
+ */
 export function nodeAgreement(privateKey: Uint8Array): Agree {
   const key = createPrivateKey({ key: Buffer.concat([pkcs8Head, privateKey]), format: 'der', type: 'pkcs8' });
   return (publicKey) => agree(key, publicKey);

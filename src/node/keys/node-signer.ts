@@ -1,7 +1,9 @@
 /**
- * The signer of the daemon and of the simulation. It verifies with libsodium or OpenSSL. The two libraries
- * differ in which invalid keys they refuse, so the protocol's own checks of keys and signatures run before
- * either library. A test compares both with the pure JavaScript implementation.
+ * Signs and verifies for the daemon and for the simulation, with libsodium or OpenSSL.
+ *
+ * The two libraries differ in which invalid keys they refuse. So the protocol's own checks of keys and
+ * signatures run first, and all nodes reach the same result. A test compares both libraries with the pure
+ * JavaScript implementation.
  */
 import { hash, type KeyObject } from 'node:crypto';
 import type { Signer } from '../ports/signer.ts';
@@ -28,19 +30,21 @@ interface KeyPair {
 }
 
 /**
- * The most parsed public keys that are cached. It is enough to verify the reports of all members of a large
- * grove without parsing a key twice.
+ * The size of the cache of parsed public keys. It is large enough to verify the reports of all members of a
+ * large grove without parsing a key twice.
  */
 const parsedKeysMax = 2_048;
 
 /**
- * Whether a message is larger than the default size limit of a payload. OpenSSL signs and verifies such
- * messages, because hashing is most of the work on them, and OpenSSL hashes fastest and without copying the
- * message.
+ * Whether a message is larger than the default size limit of a payload. Such messages are always signed and
+ * verified with OpenSSL. Most of the work on them is hashing, and OpenSSL hashes fastest and does not copy
+ * the message.
  */
 const isLong = (message: Uint8Array) => message.length > payloadBytesMax;
 
-/** Verifies signatures of any node. */
+/**
+ * Returns a function that verifies a signature against any public key. It caches the keys that it has parsed.
+ */
 export function createVerifier(library = fastestLibrary()): Signer['verify'] {
   const parsedKeys = new Map<string, VerifyWithKey | null>();
 

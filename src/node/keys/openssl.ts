@@ -1,4 +1,4 @@
-/** Ed25519 of OpenSSL, which is part of Node on every system. */
+/** Ed25519 from OpenSSL. It is always available, because OpenSSL is built into Node. */
 import { createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 import { spkiOfKey } from '../protocol/index.ts';
 import type { Ed25519Library } from './ed25519-library.ts';

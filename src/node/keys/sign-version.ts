@@ -1,7 +1,10 @@
 /**
- * Signs versions with `@noble/ed25519`, unless they exceed the default size limit. A signature takes about a
- * millisecond, which is acceptable for a publish. Reports are still signed with the faster native library,
- * because every node signs them all day. Ed25519 is deterministic, so both libraries give the same signature.
+ * Signs versions with the pure JavaScript library `@noble/ed25519`. A signature takes about a millisecond,
+ * which is acceptable when a version is published.
+ *
+ * Two kinds of message are signed with a faster native library instead: versions above the default size
+ * limit, and reports, which every node signs all day. Ed25519 is deterministic, so all libraries give the
+ * same signature.
  */
 import { hash, type KeyObject } from 'node:crypto';
 import { hashes, sign } from '@noble/ed25519';

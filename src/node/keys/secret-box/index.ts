@@ -22,15 +22,18 @@ const nonceBytes = 12;
 const tagBytes = 16;
 const keyIdBytes = 6;
 /**
- * Matches only the beginning of a sealed text. A regular expression with a counted repetition over the whole
- * ciphertext, which may have megabytes, would overflow the stack.
+ * Matches only the beginning of an encrypted value. The ciphertext can be megabytes long, and a regular
+ * expression with a counted repetition over all of it would overflow the stack.
  */
 const headPattern = /^s1\.([\w-]{8})\.([\w-]{16})\.(?=[\w-]{22})/;
 
 type KeyResult = Result<Buffer | null, SecretFailure>;
 type Refused = { readonly ok: false; readonly reason: SecretFailure };
 
-/** Opens the secret box of a data directory. The key is read or created only when it is needed. */
+/**
+ * Returns the functions that encrypt and decrypt secrets with the key in this data directory. The key file is
+ * not read or created until one of them is called.
+ */
 export function openSecretBox(dataDirectory: string): SecretBox {
   const path = join(dataDirectory, secretKeyFileName);
   return {
@@ -92,14 +95,14 @@ function unseal(cipher: DecipherGCM, data: Buffer, place: SecretPlace): Result<s
     const value = Buffer.concat([cipher.update(data.subarray(0, -tagBytes)), cipher.final()]);
     return { ok: true, value: value.toString('utf8') };
   } catch {
-    // The error is dropped, because a failed decryption gives no further detail.
+    // The caught error is not passed on, because it says nothing except that decryption failed.
     return refuse('damaged', `the secret stored for ${place.param} of ${place.app} was altered: set it anew`);
   }
 }
 
 /**
- * The associated data that binds a sealed value to its app and param. JSON keeps it unambiguous, whatever
- * characters the names contain.
+ * Builds the associated data for AES-GCM, which ties an encrypted value to its app and param. The names are
+ * encoded as JSON, so that the result is unambiguous whatever characters they contain.
  */
 function boundTo({ app, param }: SecretPlace): Buffer {
   return Buffer.from(JSON.stringify(['seedling app param', app, param]));
