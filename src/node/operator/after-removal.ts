@@ -1,7 +1,9 @@
 /**
- * The steps that follow every revocation of a member, including one by `--replace`. The revoked machine could
- * come back with its enrolment token, or with a recovery key that was made while it led. So the token is
- * withdrawn, and the operator is warned about the recovery key.
+ * The steps that follow every revocation of a member, including a revocation by `--replace`.
+ *
+ * A revoked machine has two ways back into the grove. It can use its enrolment token again, so that token is
+ * withdrawn. If the recovery key was created while the machine was the leader, it may also have a copy of
+ * that key, so the operator is warned.
  */
 
 import type { Named } from '../../support/text/index.ts';

@@ -1,2 +1,2 @@
-/** The name under which clients ask a node's endpoint for the operator interface. */
+/** The protocol name (ALPN) with which a client selects the operator interface when it connects to a node. */
 export const operatorAlpn = 'bes.seedling/1';

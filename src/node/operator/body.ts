@@ -1,5 +1,6 @@
 /**
- * Reads and writes the body of a request or an answer. Each body takes up one whole direction of a stream.
+ * Reads and writes the body of a request or an answer. Each request has its own bidirectional stream: one
+ * direction carries the request's body, and the other carries the answer's body.
  */
 import { closeCodes } from '../protocol/index.ts';
 import type { Result } from '../protocol/types.ts';
@@ -17,8 +18,9 @@ export interface BodyOptions {
 }
 
 /**
- * Opens `stream`, and reads one body from it. Whatever arrives after `received` has settled is thrown away,
- * so that the answer to an oversized request still reaches a client that is busy sending it.
+ * Opens `stream`, and reads one body from it. If the body is too large or too slow, the rest of it is still
+ * read, but thrown away. That way the answer to an oversized request reaches a client that is still busy
+ * sending.
  */
 export class Body {
   /** All bytes that the other side sent, or the reason why some are missing. */
@@ -27,7 +29,7 @@ export class Body {
   readonly #options: BodyOptions;
   readonly #deadline: unknown;
   readonly #arrived = new ByteQueue();
-  /** Resolves `received`. It is null once that has happened. */
+  /** The function that resolves the promise `received`. Null after it has been called. */
   #settle: ((result: Result<Uint8Array, BodyFailure>) => void) | null = null;
   #broken = false;
   #peerEnded = false;
@@ -53,9 +55,9 @@ export class Body {
   }
 
   /**
-   * Queues all bytes, waiting for room as needed, and finishes our side. Returns false if the stream broke
-   * off or took too long. If the peer has not finished its side after another `deadlineMs`, the stream is
-   * reset.
+   * Writes all bytes, waiting whenever the stream's buffer is full, and then ends our side of the stream.
+   * Returns false if the stream broke off, or if writing took longer than `deadlineMs`. If the peer has not
+   * ended its side after another `deadlineMs`, the stream is reset.
    */
   async send(bytes: Uint8Array, deadlineMs: number): Promise<boolean> {
     const { timers } = this.#options;

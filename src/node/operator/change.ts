@@ -1,6 +1,6 @@
 /**
- * How a method asks the node for a change of the grove: the options of every publish, and the fields of its
- * answer.
+ * Helpers with which a method of the operator interface asks the node to publish a change. They handle the
+ * options that all changes share, and pick the fields of the answer.
  */
 
 import { setTimeout } from 'node:timers/promises';
@@ -14,7 +14,10 @@ import type { Changed, Dismissed, Joined, MemberListChanged } from './results.ts
 import { watchReaders } from './secret-readers.ts';
 import type { GroveCommand, PublishableChange, ServedNode } from './served-node.ts';
 
-/** The node, and the caller of a method. An embedding program has no key, and therefore no role. */
+/**
+ * Says which node a method runs on, and who calls it. A program that embeds the node calls methods without an
+ * operator key, so `key` and `role` are optional.
+ */
 export type Caller<Node extends ServedNode = ServedNode> = Pick<MethodCall<Node>, 'node' | 'actor'> &
   Partial<Pick<MethodCall, 'role' | 'key' | 'keys' | 'enrolment'>>;
 
@@ -26,12 +29,12 @@ type Settled = Joined &
   Dismissed &
   MemberListChanged & { readonly withdrawn: boolean; readonly unchanged?: boolean };
 
-/** The chosen fields of the result that the actors return for a command. */
+/** The result of a command, narrowed to the fields that `Field` names. */
 export type SettledFields<Field extends string> = string extends Field
   ? { readonly [key: string]: Json }
   : Pick<Settled, Field & keyof Settled>;
 
-/** The documented fields of the answer to each kind of command. */
+/** This list and the next ones name the documented fields of an answer, one list for each kind of command. */
 export const membershipFields = ['grove_id', 'seq', 'leader_fp', 'already_member'] satisfies (keyof Joined)[];
 export const joined = [...membershipFields, 'members_back'] satisfies (keyof Joined)[];
 export const countedFields = ['seq', 'members_count'] satisfies (keyof MemberListChanged)[];
@@ -44,9 +47,10 @@ export type ChangeOptions = Accepting & {
 };
 
 /**
- * Publishes a change unless a guard refuses it, and returns the `answered` fields of the result. `checked`
- * has the objections that the caller's own checks found. `secretValues` are in the order of the change's
- * `secrets`.
+ * Publishes a change unless a guard refuses it.
+ * - `answered` names the fields of the result that are returned.
+ * - `checked` has the objections from checks that the caller has already run.
+ * - `secretValues` has one value for each of the change's `secrets`, in the same order.
  */
 export async function change<Field extends string>(
   call: Caller,
@@ -84,13 +88,15 @@ export async function change<Field extends string>(
 
 // g[impl leader.copied]
 /**
- * Sends a change that was requested with a remote operator key or an enrolment token. The leader may have
- * been started from a copy of its data, which may predate the revocation of that key or token.
+ * Sends a change that was requested with a remote operator key or an enrolment token.
  *
- * The change may have to wait while the leader catches up with its members. If the copy then turns out to be
- * outdated, the leader suspends remote keys and ends its tokens, and the waiting change must not be
- * published. So the first attempt is conditional on the copy's version. If another version came first, the
- * change is sent again only if the copy was not outdated.
+ * The leader may have been started from an old copy of its data, in which a revoked key or token is still
+ * valid. The leader finds that out while it catches up with its members, and the change may have to wait for
+ * that. If the copy turns out to be outdated, the leader suspends remote keys and ends its tokens. The
+ * waiting change must then not be published.
+ *
+ * So the first attempt succeeds only if the version from the copy is still in force. If another version came
+ * first, the change is sent again, unless the copy has turned out to be outdated.
  */
 export async function unlessOutdated<Value>(
   { store, system }: ServedNode,
@@ -100,8 +106,8 @@ export async function unlessOutdated<Value>(
   const copy = store.note(copyNote);
   const isUnproven = copy !== null && (copy.isOutdated || copy.seq === system.membership?.version.seq);
   if (!isUnproven || command.change.kind === 'take-over') return send(command);
-  // If the caller expects a different version from the copy's, make this first attempt fail by expecting
-  // version 0, which never exists.
+  // The first attempt must expect the version from the copy. If the caller expects a different version, both
+  // conditions cannot hold. Then expect version 0, which never exists, so that this attempt fails.
   const expectSeq = (command.expectSeq ?? copy.seq) === copy.seq ? copy.seq : 0;
   const outcome = await send({ ...command, expectSeq });
   const isOvertaken = !outcome.ok && outcome.reason.details?.current_seq !== undefined;
@@ -127,8 +133,9 @@ function withdrawsGrant({ node }: Caller, wanted: Change): boolean {
 
 // i[impl guards.listed]
 /**
- * Builds the refusal for a change that one of `objections` stops. Such a change never reaches the publisher,
- * so the refusal also lists the objections that the publisher would have.
+ * Builds the refusal for a change that is blocked by one of `objections`. The publisher has guards of its
+ * own, but a blocked change never gets that far. So their objections are added here, and the operator sees
+ * all of them at once.
  */
 async function refuseGuarded(
   { node }: Caller,
@@ -146,8 +153,8 @@ async function refuseGuarded(
 }
 
 /**
- * Executes a command, and answers with the named fields only. A method's result is a fixed contract, whereas
- * the fields that the node's actors return may change.
+ * Executes a command, and returns only those fields of its result that `answered` names. Clients rely on the
+ * fields of a method's result, whereas the fields that the node's actors return may change.
  */
 export async function execute<Field extends string>(
   call: Caller,
@@ -161,7 +168,10 @@ export async function execute<Field extends string>(
 }
 
 // i[impl grove.not-leader]
-/** Adds the leader's label to a refusal that says that this node is not the leader. */
+/**
+ * If the outcome is the refusal "not the leader", adds the leader's label to its message, so that the
+ * operator knows where to run the command.
+ */
 export function namingTheLeader<Outcome extends Result<unknown, Refusal>>(
   call: Pick<Caller, 'node'>,
   outcome: Outcome,

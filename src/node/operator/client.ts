@@ -32,8 +32,8 @@ export interface OperatorClient {
   /** The release of Grove that the node runs. Null until a successful answer has reported it. */
   release(): string | null;
   /**
-   * Sends one request. If the node answers with an `error`, that is the result's reason. Throws
-   * `OperatorError` when there is no answer at all.
+   * Sends one request. If the node answers with an `error`, returns a failed result with that error as its
+   * `reason`. Throws `OperatorError` when there is no answer at all.
    */
   request(
     method: string,
@@ -42,9 +42,10 @@ export interface OperatorClient {
     signal?: AbortSignal,
   ): Promise<Result<Json, Refusal>>;
   /**
-   * Delivers the events after `since` in order, until `close` is called or the connection ends. With null it
-   * delivers only new events, and with `follow: false` only stored ones. `onEvent` gets each line as it is,
-   * including gaps. A connection can have one subscription at a time.
+   * Delivers the events after the id `since` in order, until `close` is called or the connection ends. If
+   * `since` is null, only new events are delivered. With `follow: false`, only stored events are delivered.
+   * `onEvent` gets each line of the stream unchanged, including the `gap` lines that mark missing events. A
+   * connection can have one subscription at a time.
    */
   subscribe(
     since: string | null,
@@ -77,10 +78,10 @@ export interface ConnectOptions {
   /** The protocol to ask for. The default is the operator interface. */
   readonly alpn?: string;
   readonly connectTimeoutMs?: number | undefined;
-  /** Time-out of one answer. */
+  /** How long the client waits for the answer to one request. */
   readonly answerTimeoutMs?: number;
   readonly timers?: Timers;
-  /** The name of the system user who sends the requests, for a node on the same machine. */
+  /** The name of the system user who sends the requests. Set it only for a node on the same machine. */
   readonly user?: string;
   /**
    * If the node's release is too old, the client throws `node_too_old` before any request that could change
@@ -115,8 +116,8 @@ const firstReads = [
 ];
 
 /**
- * Connects over an endpoint that the caller owns. Throws `OperatorError`. Only an answer to a request shows
- * that the node has accepted the key.
+ * Connects over an endpoint that the caller owns. Throws `OperatorError`. A successful connection does not
+ * yet prove that the node accepts the client's key; only the answer to a request does.
  */
 export function connectOver(options: ConnectOptions | ConnectToAnyOptions): Promise<OperatorClient> {
   const { endpoint, address, fingerprint } = options;
@@ -139,7 +140,10 @@ export function connectOver(options: ConnectOptions | ConnectToAnyOptions): Prom
 function clientOn(connection: Connection, options: Connected): OperatorClient {
   let reader: LineReader | null = null;
   let over: OperatorError | null = null;
-  /** Receives the stream of the feed that is being opened, or null if the connection closes first. */
+  /**
+   * While a feed is being opened, this callback receives the feed's stream, or null if the connection closes
+   * first.
+   */
   let takeFeed: ((feed: LineStream | null) => void) | null = null;
   let openingFeed: Promise<unknown> = Promise.resolve();
   const closed = new Promise<OperatorError>((resolve) => {
@@ -177,8 +181,8 @@ function clientOn(connection: Connection, options: Connected): OperatorClient {
     }
     const envelope = { method, actor, user: options.user, accept: acceptFor(method), params };
     const answer = await send(envelope, signal);
-    // After a refusal, ask for the node's release. The refusal does not name it, and its cause may be that
-    // the node is too old.
+    // If the node's release is still unknown, the answer was a refusal, because refusals do not name the
+    // release. Ping the node to find out, since it may have refused only because it is too old.
     if (!isAccepted) await ping();
     const withKnownGuards = answer.ok ? null : withoutNewerGuard(params, answer.reason.details?.field);
     return withKnownGuards === null ? answer : request(method, withKnownGuards, actor, signal);
@@ -198,7 +202,8 @@ function clientOn(connection: Connection, options: Connected): OperatorClient {
     }
   }
   return {
-    // Open feeds one at a time, because a stream does not say which request it answers.
+    // Open feeds one at a time. The node opens a new stream for each feed, and the client could not tell
+    // which of several requests a stream belongs to.
     openFeed: () => {
       const opened = openingFeed.then(openFeed, openFeed);
       openingFeed = opened;
@@ -238,9 +243,10 @@ function clientOn(connection: Connection, options: Connected): OperatorClient {
 
 // i[impl guards.older-node]
 /**
- * An older node refuses a request whose `accept` names a guard that was added in a later release. That node
- * does not apply the guard anyway, so this returns the parameters without it, and the request can be
- * repeated. Returns null for any other refusal, such as that of a mistyped guard code.
+ * An older node refuses a request whose `accept` names a guard from a later release. Such a node does not
+ * have that guard, so there is nothing to lift. This function returns the parameters without that guard's
+ * code, so that the request can be repeated. It returns null for any other refusal, for example of a mistyped
+ * guard code.
  */
 function withoutNewerGuard(params: Json, refusedField: Json | undefined): { [key: string]: Json } | null {
   if (!isObject(params) || !Array.isArray(params.accept)) return null;
@@ -253,8 +259,8 @@ function withoutNewerGuard(params: Json, refusedField: Json | undefined): { [key
 }
 
 /**
- * Whether a node's release is too old for this client. An older leader would let changes pass that this
- * release's guards refuse.
+ * Whether a node's release is too old for this client. A leader that old would publish changes that the
+ * guards of this release refuse.
  */
 function isTooOld(release: string | null): boolean {
   const [major, minor = 0] = (release ?? '0').split('.').map(Number);
@@ -270,7 +276,10 @@ function tooOld(address: string, release: string | null): OperatorError {
 }
 
 interface Sending extends Connected {
-  /** Returns why the connection closed. If the stream ended first, waits for the connection's error. */
+  /**
+   * Returns the error with which the connection closed. If the connection has not closed yet, returns a
+   * promise of that error.
+   */
   whyOver(): OperatorError | Promise<OperatorError>;
   readonly readsGzip: boolean;
   readonly signal: AbortSignal | undefined;
@@ -313,9 +322,9 @@ async function requestOn(
 const streamPollMs = 10;
 
 /**
- * Waits until another stream can be opened, because a burst of requests can reach the node's stream limit.
- * The request has not been sent yet, so a failure is never reported as `lost`, which would mean that the node
- * may have carried it out.
+ * Waits until another stream can be opened, because a burst of requests can reach the node's stream limit. A
+ * failure here is never reported as `lost`. That code means that the node may have carried out the request,
+ * and this request has not been sent yet.
  */
 async function laterStream(connection: Connection, deadlineMs: number, options: Sending): Promise<Stream> {
   const { timers = backgroundTimers, signal } = options;
@@ -346,8 +355,8 @@ async function lateReason(options: Sending): Promise<OperatorError> {
 
 // i[impl client.answers]
 /**
- * Parses an answer, and checks its form even though the node is authenticated. For a result, `onResult` is
- * told the node's release and whether it accepts gzip.
+ * Parses an answer, and checks its form even though the node is authenticated. If the answer is a success,
+ * calls `onResult` with the node's release and with whether the node accepts gzip.
  */
 export function parseAnswer(
   bytes: Uint8Array,

@@ -1,6 +1,7 @@
 /**
- * Connects to a node from a program that is not a node, over an endpoint that is made for the connection.
- * Also probes the fingerprint of an unknown node.
+ * Connects to a node from a program that is not a node itself, such as the command line. Such a program has
+ * no network endpoint yet, so one is created for the connection. This file can also find out the fingerprint
+ * of an unknown node.
  */
 
 import { ownInterfaces } from '../../support/files/index.ts';
@@ -13,8 +14,8 @@ export interface ConnectOperatorOptions extends Omit<ConnectOptions, 'endpoint'>
   /** The key with which the client authenticates itself. */
   readonly identity: Identity;
   /**
-   * An endpoint that uses the key of `identity`, and that the caller closes. Without it, one is created for
-   * this connection.
+   * An existing endpoint to connect over. It must use the key of `identity`, and the caller must close it. By
+   * default, a new endpoint is created for this connection.
    */
   readonly endpoint?: Endpoint;
 }
@@ -25,8 +26,8 @@ export interface ClosableOperatorClient extends OperatorClient {
 }
 
 /**
- * Connects to a node. Throws `OperatorError`. Only an answer to a request shows that the node has accepted
- * the key.
+ * Connects to a node. Throws `OperatorError`. A successful connection does not yet prove that the node
+ * accepts the client's key; only the answer to a request does.
  */
 export async function connectOperator(options: ConnectOperatorOptions): Promise<ClosableOperatorClient> {
   const { identity, address, endpoint: given } = options;
@@ -53,8 +54,8 @@ export async function connectOperator(options: ConnectOperatorOptions): Promise<
 
 // i[impl hosts.probe]
 /**
- * The fingerprint of whoever answers at `address`, learned with a key that is used for nothing else, so that
- * a stranger learns nothing about the user. Throws `OperatorError`.
+ * Returns the fingerprint of the node that answers at `address`. It connects with a throwaway key, so that an
+ * unknown node learns nothing about the user. Throws `OperatorError`.
  */
 export async function probeFingerprint(address: string, timeoutMs?: number): Promise<string> {
   const endpoint = await createEndpoint({
@@ -73,8 +74,9 @@ export async function probeFingerprint(address: string, timeoutMs?: number): Pro
 }
 
 /**
- * The local address for a dial: any port of an address that can reach `address`. A host name is dialled from
- * both address families where the machine has both. The dial itself reports an invalid address.
+ * Chooses the local addresses to bind before dialling `address`, each with any free port. An IP address needs
+ * one local address of the same family. A host name gets an IPv4 address, and an IPv6 address too if the
+ * machine has IPv6. An invalid `address` is not rejected here, because the dial reports it.
  */
 function sourcesFor(address: string): readonly string[] {
   const target = parseAddress(address);

@@ -15,14 +15,15 @@ import { OperatorError } from './operator-error.ts';
 import { isService, startService, serviceDirectory as systemDirectory } from './service.ts';
 
 /**
- * The largest size that is read of a file in the data directory. The node writes only a few lines into each.
+ * The size limit for reading the node's small text files, such as its address file. The node writes only a
+ * few lines into each.
  */
 const nodeFileBytesMax = 65_536;
 
 export const addressFileName = 'oi.address';
 /**
- * This file makes a node without the option `listen` listen on all interfaces. It is created, for example,
- * when the node is told to join another machine.
+ * If this file exists and the option `listen` is not set, the node listens on all interfaces. The file is
+ * created, for example, when the node is told to join another machine.
  */
 export const listenEverywhereFileName = 'listen-everywhere';
 export const localKeyFileName = 'local.key';
@@ -33,8 +34,8 @@ export type Environment = { readonly [name: string]: string | undefined };
 
 // i[impl local.directory]
 /**
- * `$SEEDLING_DATA_DIR`; otherwise `/var/lib/seedling` for root and a directory below the home directory for
- * other users.
+ * Returns `$SEEDLING_DATA_DIR` if it is set. Otherwise returns `/var/lib/seedling` for root, and a directory
+ * below the home directory for other users.
  */
 export function defaultDataDirectory(environment: Environment, userId: number | undefined): string {
   // Strip the carriage return that is left on each value when a file of variables was saved on Windows.
@@ -48,8 +49,8 @@ export function defaultDataDirectory(environment: Environment, userId: number | 
 }
 
 /**
- * The directory of the user's own key and known hosts, `$XDG_STATE_HOME/seedling`. Throws `OperatorError` if
- * the user has no home directory, and `remedy` is then the end of the message.
+ * Returns `$XDG_STATE_HOME/seedling`, the directory with the user's own key and known hosts. If that variable
+ * is not set and the user has no home directory, throws an `OperatorError` whose message ends with `remedy`.
  */
 export function userStateDirectory(
   environment: Environment,
@@ -73,7 +74,10 @@ export function readNodeFingerprint(directory: string): string {
   throw holdsNo('fingerprint', join(directory, fingerprintFileName));
 }
 
-/** The addresses the node listens on, as this machine can dial them. Throws like `readNodeFingerprint`. */
+/**
+ * Reads the addresses on which the local node listens, in a form that this machine can dial. Throws like
+ * `readNodeFingerprint`.
+ */
 export function readNodeAddresses(directory: string): readonly string[] {
   const lines = readNodeFile(directory, addressFileName).split('\n').slice(0, 64);
   const addresses = lines.flatMap((line) => dialableHere(line.trim()) ?? []);
@@ -85,7 +89,10 @@ function holdsNo(what: 'fingerprint' | 'address', path: string): OperatorError {
   return new OperatorError('local_files', `${path} holds no ${what}: restart the node`);
 }
 
-/** Where the page of a running node is, token included. Throws `OperatorError` when the node serves none. */
+/**
+ * Reads the URL of a running node's inspector page, including its token. Throws `OperatorError` if the node
+ * serves no page.
+ */
 export function readInspectorUrl(directory: string): string {
   readNodeAddresses(directory);
   const path = join(directory, inspectorUrlFileName);
@@ -115,8 +122,8 @@ function dialableHere(text: string): string | null {
 }
 
 /**
- * Whether the machine has the address `::1`, which is missing where IPv6 is switched off. A socket can still
- * listen on `[::]` there, and serves IPv4.
+ * Whether the machine has the IPv6 loopback address `::1`. With IPv6 switched off, a node can still listen on
+ * `[::]`, but is then reachable only over IPv4.
  */
 export function hasIpv6(): boolean {
   return Object.values(ownInterfaces()).some((all) => all?.some(({ address }) => address === '::1'));
@@ -137,7 +144,10 @@ function readText(directory: string, name: string): string {
   ).toString();
 }
 
-/** The error for an unreadable file of the data directory, with advice. */
+/**
+ * Builds the error message for a file in the data directory that cannot be read, including advice on what to
+ * do.
+ */
 export function unreadable(
   path: string,
   directory: string,

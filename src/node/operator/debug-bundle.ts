@@ -8,8 +8,8 @@ import type { Json } from '../protocol/types.ts';
 import type { DebugReport, HistoryEntry, ParamStatus, Plain } from './results.ts';
 
 /**
- * The results of the methods that a bundle calls. A result is null if its method was refused, for example
- * outside a grove.
+ * The results of the methods that are called to collect a bundle. A result is null if the node refused the
+ * method, for example because it is in no grove.
  */
 export interface BundleAnswers {
   readonly debug: { readonly [field: string]: Json };
@@ -81,8 +81,8 @@ function withoutValue({ value, ...param }: Param): Json {
 }
 
 /**
- * Removes the values from a version's entry. Of the version's author (`actor`), only the display name is
- * kept, because the author's other fields identify a key or a session.
+ * Removes the params' values from a history entry. Of the version's author (`actor`), only the display name
+ * is kept, because the author's other fields identify a key or a session.
  */
 function withoutValues({ seq, created_at, received_at, actor = null, changes }: Version): Json {
   const by = actor === null ? null : { display: actor.display };

@@ -1,9 +1,13 @@
 /**
- * Refuses changes while an upgrade of Grove can still be rolled back. A failed upgrade restores the data that
- * it saved beforehand. That would lose whatever the node has acknowledged since, such as a revocation, a
- * withdrawn token or a recovery key. So the upgrade keeps a file in the data directory for as long as it may
- * roll back, and the node accepts no change while that file exists. The time in the file is only shown to the
- * operator: an upgrade that takes longer can still roll back.
+ * Refuses changes while an upgrade of Grove can still be rolled back.
+ *
+ * A failed upgrade restores the data that it saved beforehand. That would lose every change that the node has
+ * acknowledged since, such as a revocation, a withdrawn token or a recovery key. So the upgrade keeps a file
+ * in the data directory for as long as it may roll back, and the node accepts no change while that file
+ * exists.
+ *
+ * The file holds the time at which the upgrade expects to finish. That time is only shown to the operator,
+ * because an upgrade that takes longer can still roll back.
  */
 import { existsSync, lstatSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,7 +37,7 @@ export function downgradeWindowProblem({ dataDir }: NodeView): Problem | null {
     if (lstatSync(path, { throwIfNoEntry: false }))
       return problem(parseTimestamp(readTextFile(path, bytesMax).trim()));
   } catch (error) {
-    // An unreadable file still exists, so the problem is raised without an end time.
+    // The file exists but cannot be read. Report the problem anyway, without the time at which it should end.
     if (!isCode((error as Error).cause, 'ENOENT')) return problem(null);
   }
   return null;

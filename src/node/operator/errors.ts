@@ -1,10 +1,11 @@
 /**
- * The table of refusals of the operator interface. A test checks that `docs/reference/errors.md` matches it.
+ * The table of the error codes with which the operator interface refuses a request. A test checks that
+ * `docs/reference/errors.md` matches it.
  */
 import type { ErrorCode } from '../protocol/types.ts';
 
 // i[impl errors.codes]
-/** What each code tells an operator. */
+/** The meaning of each error code, worded for operators. */
 export const errorTable: { readonly [Code in ErrorCode]: string } = {
   not_found: 'What the request names does not exist here.',
   already_installed: 'What the request would create is there already.',

@@ -1,4 +1,7 @@
-/** One reader's stream of events: one JSON object a line, no faster than the reader reads. */
+/**
+ * Streams a node's events to one client, as one JSON object per line. A slow client slows the stream down
+ * (backpressure).
+ */
 
 import type { GroveSystem } from '../../../actors/index.ts';
 import type { EventDelivery } from '../ports/index.ts';
@@ -8,14 +11,14 @@ import { whoAsked } from './who-asked.ts';
 export interface EventsWanted {
   /** The stream begins with the first event after this id. */
   readonly since: string;
-  /** Continue with new events after the stored ones. */
+  /** If true, the stream continues with new events after it has sent the stored ones. */
   readonly follow: boolean;
 }
 
 // i[impl events.stream]
 /**
- * Opens a unidirectional stream on `connection` and sends events until the connection ends.
- * Null when the client allows no stream.
+ * Opens a unidirectional stream on `connection` and sends events until the connection ends. Returns null if
+ * the client does not allow another stream.
  */
 export function streamEvents(
   connection: Connection,
@@ -56,8 +59,9 @@ export function streamEvents(
       return wanted.follow;
     }
     const line = eventLine(delivery);
-    // If the stream has no room, keep the line in `waiting` until the stream drains. Returning false pauses
-    // the subscription until `pull` is called, and the event is not delivered again.
+    // If the stream's buffer is full, keep the line in `waiting` and write it when the stream drains.
+    // Returning false pauses the subscription until `pull` is called. The subscription then goes on with the
+    // next event, and does not repeat this one.
     if (!stream.write(line)) waiting = line;
     return waiting === null;
   });
@@ -69,15 +73,16 @@ export function streamEvents(
 
 // i[impl events.gap]
 /**
- * Encodes the line for an event, with its data beside its fixed fields. For a gap, the line says which events
- * the reader will not get.
+ * Encodes an event as one line of JSON. The fields of the event's `data` go at the top level, beside `id`,
+ * `type` and `timestamp`. If events are missing, the line has the type `gap`, and says which events the
+ * client will not get.
  */
 function eventLine(delivery: Exclude<EventDelivery, { kind: 'caught-up' }>): Uint8Array {
   if (delivery.kind === 'gap') return line({ type: 'gap', from: delivery.from, to: delivery.to });
   const { id, type, timestamp, actor: asked, data } = delivery.event;
   const { actor, user } = whoAsked(asked ?? null);
   const by = { ...(actor === null ? {} : { actor }), ...(user === null ? {} : { user }) };
-  // Drop the fields of the data that would overwrite one of the fixed fields.
+  // Drop any field of `data` that would overwrite one of the fields that all events have.
   const { id: _id, type: _type, timestamp: _timestamp, actor: _actor, user: _user, ...rest } = data;
   return line({ id, type, timestamp, ...by, ...rest });
 }

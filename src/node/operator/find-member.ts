@@ -17,9 +17,9 @@ export function findMember(node: NodeView, text: string): Result<Named, Refusal>
 
 // i[impl grove.invite-revoked]
 /**
- * Finds a member that was revoked within the last day. The operator needs this to name it, because no list
- * shows its whole fingerprint any more. If several revoked members had the same label, the label means the
- * one that had it last.
+ * Finds a member that was revoked within the last day. No list shows its whole fingerprint any more, so the
+ * operator must be able to name it by its label or the beginning of its fingerprint. If several revoked
+ * members had the same label, the one that had it last is returned.
  */
 export function findRevoked(node: ServedNode, text: string): Result<Named, Refusal> {
   const revoked = node.memberStates().filter(({ state }) => state === 'revoked');
@@ -33,9 +33,10 @@ function isSameLabel(one: Named, other: Named): boolean {
 }
 
 /**
- * Lists the lower-case labels and the fingerprints of revoked members. The former label of a member that was
- * only renamed is left out. If it counted as revoked, applying a params file that still has that label would
- * take the member out of its groups.
+ * Lists the fingerprints of revoked members, and their labels in lower case.
+ *
+ * The old label of a member that was only renamed is not listed. A params file may still use that label. If
+ * the label counted as revoked, applying the file would take the renamed member out of its groups.
  */
 export async function revokedNames(parts: NodeView): Promise<readonly string[]> {
   const present = new Set(currentPayload(parts)?.members.map(({ fp }) => fp));

@@ -1,13 +1,16 @@
 /**
- * Finds a member or a key by the name that an operator typed. The command line loads this file too, so it
- * imports no schemas.
+ * Finds a member or a key by the name that an operator typed. This file must not import schemas, because the
+ * command line loads it too.
  */
 
 import { findByName, type Named } from '../../support/text/index.ts';
 import { printable, refuse, refuseField } from '../protocol/index.ts';
 import type { Refusal, Result } from '../protocol/types.ts';
 
-/** Finds the entry of `known` that an operator named. A refusal says what to type instead. */
+/**
+ * Finds the entry of `known` that an operator named. If the name is unknown or ambiguous, returns a refusal
+ * that helps the operator to correct it.
+ */
 export function findNamed<Known extends Named>(
   text: string,
   known: readonly Known[],

@@ -1,4 +1,7 @@
-/** Reads a node's events through its restarts, for `events` of the command line and of a client. */
+/**
+ * Reads a node's events, and reconnects when the node restarts. The command `events` and the client library
+ * both use it.
+ */
 
 import type { Refused } from '../protocol/index.ts';
 import type { OperatorClient } from './client.ts';
@@ -27,13 +30,16 @@ interface Subscribed {
 }
 
 const retryMs = 500;
-/** Errors that a client sees while the node restarts. The node's address file is missing during a restart. */
+/**
+ * The failures that are normal while the node restarts, and after which the client tries again. `local_files`
+ * is one of them, because the node's address file is missing during a restart.
+ */
 const passing: readonly OperatorFailure[] = ['unreachable', 'lost', 'local_files'];
 
 /**
- * Delivers events, and resumes after the last one whenever the connection is lost. Returns the node's
- * refusal, or null when the events have ended or the signal has aborted. Throws if the node does not come
- * back in time.
+ * Delivers the node's events. Whenever the connection is lost, it reconnects and resumes after the last
+ * delivered event. Returns a refusal if the node refuses the subscription, and null when the events have
+ * ended or the signal has aborted. Throws if the node does not come back in time.
  */
 export async function followEvents(first: OperatorClient, following: Following): Promise<Refused | null> {
   const { follow, signal } = following;

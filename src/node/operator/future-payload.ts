@@ -1,12 +1,15 @@
-/** Finds the stored payload that waits because it is dated later than this node's clock allows. */
+/**
+ * Finds a payload that this node has stored but not applied, because its date is too far ahead of the node's
+ * clock.
+ */
 
 import { whenStoreFails } from '../../../actors/index.ts';
 import type { ParkedPayload } from '../ports/index.ts';
 import type { NodeView } from './node-view.ts';
 
 /**
- * The newest payload that is dated in the future of this node's clock, and waits for its time. Null if there
- * is none, and also if the store is unreadable, which is reported as a problem of its own.
+ * Returns the newest payload that waits because its date is in the future, or null if there is none. Also
+ * returns null if the store is unreadable, which is reported as a problem of its own.
  */
 export function futurePayload({ store }: Pick<NodeView, 'store'>): ParkedPayload | null {
   const parked = whenStoreFails(

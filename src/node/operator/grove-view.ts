@@ -42,12 +42,14 @@ export function connectedPeers({ system }: View) {
   return new Map(greeted.map((link) => [link.fingerprint, link]));
 }
 
-/** The dial loop's address book, by fingerprint. */
+/**
+ * Returns the address book, in which the node keeps the addresses for dialling each member, by fingerprint.
+ */
 export function knownAddresses({ system }: View) {
   return bookOf(system.supervisor.getSnapshot());
 }
 
-/** What the broadcast tree knows of each link. */
+/** Returns the broadcast tree's state of each link, such as the version that the peer is known to have. */
 export function knownLinks({ system }: View) {
   return treeStateOf(system.supervisor.system) ?? { links: [] };
 }
@@ -60,15 +62,15 @@ export function knownReports({ system }: View): Pick<RelayState, 'known' | 'lost
   return relayStateOf(system.supervisor.system) ?? { known: ByFingerprint.of([]), lost: [] };
 }
 
-/** The protocol version in the peer's last hello. */
+/** Returns the protocol version that the peer on this link announced in its last `hello` message. */
 export function spokenOver({ system }: View, linkId: string): number | null {
   const peer: ActorRefFrom<typeof peerMachine> | undefined = system.supervisor.system.get(peerName(linkId));
   return peer?.getSnapshot().context.hello?.protocol_version ?? null;
 }
 
 /**
- * Finds a version by its number, or a set-aside one by the beginning of its hash. The default is the version
- * in force.
+ * Finds a version by its number. A version that the grove has discarded (set aside) is found by the beginning
+ * of its hash instead. The default is the version in force.
  */
 export function wantedVersion(node: NodeView, seq?: number | string): Result<Payload, Refusal> {
   const current = currentPayload(node);

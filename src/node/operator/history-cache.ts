@@ -1,6 +1,7 @@
 /**
- * Caches what status, rollout and history derive from stored payloads. Reading one payload of a large grove
- * takes ten milliseconds, and an open page asks about a hundred of them every five seconds.
+ * Caches the data that `status`, `rollout` and `history` derive from stored payloads. Reading one payload of
+ * a large grove takes ten milliseconds, and an open inspector page needs data from a hundred payloads every
+ * five seconds.
  */
 
 import type { GroveStore, SetAsideHead, StoredVersion, VersionHead } from '../ports/index.ts';
@@ -19,8 +20,8 @@ const cachedMax = 512;
 const entryCharactersMax = 16_384;
 
 /**
- * A cache for each store. A key names the stored versions from which its value was derived, so no value can
- * go stale.
+ * Keeps a separate cache for each store. A cache key identifies the stored versions from which its value was
+ * derived, so no value can go stale.
  */
 export class StoreCache<Value> {
   readonly #byStore = new WeakMap<GroveStore, Map<string, Value>>();
@@ -46,9 +47,9 @@ export function cacheKeyOf(heads: readonly VersionHead[]): string {
 
 // i[impl grove.history-cached]
 /**
- * Returns a function for one walk down the history. That function returns the history entry of the newest
- * version below `beforeSeq`, or null if there is none. `entryOf` builds an entry by comparing a version with
- * the previous one.
+ * Returns a reader for one pass through the history, from newer to older versions. The reader returns the
+ * history entry of the newest version below `beforeSeq`, or null if there is none. If the entry is not
+ * cached, `entryOf` builds it by comparing the version with the previous one.
  */
 export function entryReader(
   store: GroveStore,
@@ -66,8 +67,8 @@ export function entryReader(
     if (version === null) return null;
     previous = sharingMembers(versionBefore(version.version.seq), version);
     const entry = entryOf(version, previous);
-    // If a damaged version had to be skipped, do not cache the entry. The cache key names the damaged
-    // version, but the entry was built from another one.
+    // Do not cache the entry if the store had to skip a damaged version. The cache key would name the damaged
+    // version, although the entry was built from a different version.
     const isIntact = version.version.seq === heads[0]?.seq && previous?.version.seq === heads[1]?.seq;
     if (isIntact && JSON.stringify(entry).length <= entryCharactersMax)
       entries.set(store, cacheKeyOf(heads), entry);
@@ -76,8 +77,8 @@ export function entryReader(
 }
 
 /**
- * The entry of a set-aside version; null when it is damaged. `next` is the version that was set aside before
- * it.
+ * Returns the history entry of a version that the grove has discarded (set aside), or null if that version is
+ * damaged. `next` is the next older version in the list of discarded versions.
  */
 export function setAsideEntry(
   store: GroveStore,
@@ -99,8 +100,9 @@ export function setAsideEntry(
 }
 
 /**
- * Finds the version with which a set-aside version is compared: the newest stored one that can have preceded
- * it. Versions of a later leader are skipped, although they may have lower numbers.
+ * To list the changes of a discarded (set-aside) version, it must be compared with its predecessor. This
+ * finds the newest stored version that can have been that predecessor. Versions from a later leader are
+ * skipped, even if they have lower numbers.
  */
 function versionBelow(store: GroveStore, { version }: StoredVersion): StoredVersion | null {
   const before = (beforeSeq: number) => store.history({ limit: 1, beforeSeq })[0] ?? null;
@@ -111,8 +113,9 @@ function versionBelow(store: GroveStore, { version }: StoredVersion): StoredVers
 }
 
 /**
- * If a version has the same members as its neighbour, as most do, makes both share one list. That list is
- * then validated only once, and need not be compared again.
+ * Most versions have the same members as their neighbour in the history. In that case, this returns a copy of
+ * `version` that shares the neighbour's member list. The shared list is validated only once, and need not be
+ * compared again.
  */
 function sharingMembers(version: StoredVersion | null, neighbour: StoredVersion): StoredVersion | null {
   if (version === null) return null;
@@ -134,12 +137,15 @@ function headAt(store: GroveStore, seq: number): VersionHead | null {
   return head?.seq === seq ? head : null;
 }
 
-/** When this node stored a version; null when the history lacks that version. */
+/** Returns the time at which this node stored version `seq`, or null if the history lacks that version. */
 export function receivedMsOf(store: GroveStore, seq: number): number | null {
   return parseTimestamp(headAt(store, seq)?.receivedAt ?? '');
 }
 
-/** The label of a member in a version; null when that version is not kept or does not list the member. */
+/**
+ * Returns a member's label in version `seq`, or null if that version is not stored or does not list the
+ * member.
+ */
 export function labelAt(store: GroveStore, seq: number, fingerprint: string): string | null {
   const head = headAt(store, seq);
   if (head === null) return null;

@@ -20,16 +20,22 @@ import type { PeerStatus, ServedNode } from './served-node.ts';
 
 const ownAddressesMax = 8;
 /**
- * At most this many members come before this node's own private addresses in an invite. An invite has limited
- * room, so more members would push those addresses out.
+ * In an invite, the addresses of at most this many other members come before this node's own private
+ * addresses. An invite holds only a limited number of addresses, so more members would push the node's own
+ * out.
  */
 const earlyMembersMax = 3;
 
 // i[impl grove.invite] g[impl enrolment.reachable]
 /**
- * Builds an invite. Its addresses come in this order: the node's public addresses, linked members that a dial
- * has reached (those with a public address first), the node's private addresses, other linked members, and
- * reached members without a link. Members behind NAT and the `invited` one are left out.
+ * Builds an invite. Its addresses come in this order:
+ * 1. This node's public addresses.
+ * 2. Linked members that are known to accept dials, those with a public address first.
+ * 3. This node's private addresses.
+ * 4. The other linked members.
+ * 5. Members that have no link now, but are known to accept dials.
+ *
+ * Members behind NAT are left out, and so is the member that is being `invited`.
  */
 export function buildInvite(
   parts: { readonly node: ServedNode; dialableAddresses(): readonly string[] },
@@ -81,14 +87,17 @@ export function buildInvite(
   };
 }
 
-/** A dial has reached the member, or an operator said where it is. */
+/**
+ * Whether a member is known to accept dials: either a dial has reached it, or an operator has given its
+ * address.
+ */
 export function canBeDialled({ reached_at, given_at }: Pick<PeerStatus, 'reached_at' | 'given_at'>): boolean {
   return reached_at !== undefined || given_at !== undefined;
 }
 
 /**
- * Picks up to three addresses of a member: its best IP address, its best address of the other family (IPv4 or
- * IPv6) for sites that have only that family, and its host name.
+ * Picks up to three addresses of a member: its best IP address, its best address in the other IP family, and
+ * its host name. The second address is for sites that have only IPv4 or only IPv6.
  */
 function addressesOf(peer: PeerStatus): readonly string[] {
   const known = [peer.reached_at, peer.given_at, ...peer.addresses].filter(
@@ -105,8 +114,11 @@ function addressesOf(peer: PeerStatus): readonly string[] {
 // g[impl enrolment.reachable]
 /**
  * Returns the address that an operator gave the leader for a member, provided that the member has connected
- * since. This matters for a hub that was invited with `--at` and then dialled the leader itself. A linked
- * member is not dialled, so no dial ever confirms that the hub can be reached at that address.
+ * since.
+ *
+ * This matters for a hub that was invited with `--at` and then dialled the leader itself. The leader does not
+ * dial a member with which it already has a link. So no dial ever confirms the hub's address, and the
+ * operator's word is the only evidence.
  */
 export function givenAddressOf(row: BookRow | undefined): Pick<PeerStatus, 'given_at'> {
   if (row === undefined || row.lastConnectedAt === null) return {};
@@ -121,8 +133,8 @@ const lookEveryMs = 100;
 // g[impl enrolment.reachable]
 /**
  * On the leader, waits until every hub that has just connected has announced its own addresses, so that an
- * invite can include them. A hub does that after two seconds. The wait ends after `namedWithinMs` at the
- * latest.
+ * invite can include them. A hub announces them two seconds after it connects. The wait ends after
+ * `namedWithinMs` at the latest.
  */
 export async function hubsNamedAddresses(parts: NodeView): Promise<void> {
   if (parts.system.membership?.role !== 'leader') return;

@@ -1,7 +1,9 @@
 /**
- * The recovery key that a leader creates automatically. In a grove without a recovery key, any leader can
- * choose one, and that choice is permanent. So the key must be created before a second node gets the right to
- * lead. The key stays in the data directory until the operator moves it out.
+ * The recovery key that a leader creates automatically.
+ *
+ * In a grove without a recovery key, any node that becomes the leader can choose the key, and that choice is
+ * permanent. So the first leader must create the key before a second node gets the right to lead. The key
+ * stays in the data directory until the operator moves it out.
  */
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
@@ -29,8 +31,8 @@ import type { NodeView } from './node-view.ts';
 
 // g[impl terms.key-before-grant]
 /**
- * Adds a recovery key to a change that lets a second node lead, if the grove has none yet. The key is written
- * to the disk before a payload names it.
+ * If a change gives a second node the right to lead, and the grove has no recovery key yet, creates a key and
+ * adds it to the change. The key is written to the disk before its public key is published.
  */
 export function withRecoveryKey(parts: NodeView, change: Change): Result<Change, Refusal> {
   if (change.kind !== 'hand-over' && !(change.kind === 'standby' && change.add))
@@ -40,8 +42,8 @@ export function withRecoveryKey(parts: NodeView, change: Change): Result<Change,
   const path = isNeeded ? pathOf(parts, payload) : null;
   if (path === null) return { ok: true, value: change };
   try {
-    // An earlier change may have created the key file, and then have been refused or still be waiting. Reuse
-    // the key in that case.
+    // The key file may already exist, because an earlier change created it and was then refused, or is still
+    // waiting. Reuse the key in that case.
     const seed = readSeed(path) ?? createSeed(path);
     return { ok: true, value: { ...change, recoveryKey: signerOfSeed(seed).publicKey } };
   } catch (cause) {
@@ -56,8 +58,8 @@ export function withRecoveryKey(parts: NodeView, change: Change): Result<Change,
  */
 export function forgetRecoveryKey(parts: NodeView): void {
   const kept = keptRecoveryKey(parts);
-  // Record that the key was moved out before deleting the file. If the node crashes in between, the file is
-  // still there, so `status` still reports that the recovery key is on this node.
+  // First record that the key was moved out, and only then delete the file. If the node crashes in between,
+  // the file is still there, so `status` still reports that the recovery key is on this node.
   parts.store.keepNotes(recoveryKeyPlaceNote.of('out'));
   parts.system.reportFacts();
   if (kept === null) return;
@@ -65,10 +67,10 @@ export function forgetRecoveryKey(parts: NodeView): void {
   syncDirectory(dirname(kept.path));
 }
 
-/** Whether this member may have led when the grove got its recovery key. */
+/** Whether this member may have been the leader when the grove's recovery key was created. */
 export function wasKeyMadeUnder(parts: NodeView, fingerprint: string): boolean {
   const payload = currentPayload(parts);
-  // In a grove that never changed its leader, the history need not be read.
+  // Shortcut: if the grove has never changed its leader, answer without reading the history.
   if (
     payload === null ||
     (payload.terms?.at(-1)?.grant === undefined &&
@@ -78,22 +80,22 @@ export function wasKeyMadeUnder(parts: NodeView, fingerprint: string): boolean {
   return storedKeyOrigin(parts.store, payload)?.leaders.includes(fingerprint) ?? false;
 }
 
-/** How many lines of the audit log are searched for a restore. */
+/** How many lines of the audit log are searched to find out whether the node was restored from a backup. */
 const auditLinesRead = 1_000;
 
 // g[impl terms.key-place]
 /**
- * Called at the node's start. Earlier releases did not record where the recovery key is kept, so this works
- * it out and records it. If this node created the key and no longer has the file, the operator must have
- * moved it out. That does not hold for a node that was restored from a backup, because backups do not contain
- * the file.
+ * Called at the node's start. Earlier releases did not record where the recovery key is kept, so this
+ * function works it out and records it. If this node created the key and no longer has the file, the operator
+ * must have moved the key out. The exception is a node that was restored from a backup, because backups do
+ * not contain the file.
  */
 export function noteEarlierKeyPlace(
   parts: NodeView,
   log: { warn(fields: object, message: string): void },
 ): void {
   const detail = storeFailureOf(() => noteKeyPlaceOnce(parts));
-  // A full disk must not stop the start. The next start tries again.
+  // Only log a failure, because a full disk must not keep the node from starting. The next start tries again.
   if (detail !== null) log.warn({ detail }, 'the place of the recovery key could not be stored');
 }
 
@@ -112,8 +114,9 @@ function noteKeyPlaceOnce(parts: NodeView): void {
 }
 
 /**
- * Returns the recovery key in the data directory, or null unless it is the one that the payload in force
- * names. Its seed must never reach an event or a log.
+ * Returns the recovery key that is stored in the data directory. Returns null if there is none, or if it is
+ * not the grove's current recovery key. The `seed` is the private key, and must never appear in an event or a
+ * log.
  */
 export function keptRecoveryKey(parts: NodeView): { readonly path: string; readonly seed: string } | null {
   const payload = currentPayload(parts);
@@ -129,8 +132,8 @@ function pathOf({ dataDir }: NodeView, { grove_id }: Payload): string | null {
 }
 
 /**
- * Reads the seed from a key file. A file that the node has no permission to read counts as missing, so that
- * it cannot break `status`.
+ * Reads the seed (the private key) from a key file. If the node has no permission to read the file, it counts
+ * as missing, so that `status` does not fail because of it.
  */
 function readSeed(path: string): string | null {
   try {

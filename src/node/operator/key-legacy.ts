@@ -1,9 +1,10 @@
 /**
- * The legacy of an operator's key: the tokens that it made and the keys that it authorised, which keep
- * working after it is revoked.
+ * An operator's key can create tokens and authorise other keys, and those keep working after the key itself
+ * is revoked. This file calls them the key's legacy.
  *
- * The node stores only who made what, and derives the legacy from that. So a legacy is found however its key
- * was removed, even by an edit of `authorized_keys`, and it ends by itself when its last token expires.
+ * The node stores only which key created what, and derives the legacy from those records. So the legacy is
+ * found no matter how the key was removed, even by an edit of `authorized_keys`. A legacy of tokens also ends
+ * by itself when the last token expires.
  */
 
 import type { Named } from '../../support/text/index.ts';
@@ -38,13 +39,14 @@ export function noteMade(call: MethodCall, made: string): void {
 }
 
 /**
- * The working keys and tokens that `maker` made, directly or through other keys. The key `spared` is left
- * out, with the keys and tokens that it made.
+ * Finds the still valid keys and tokens that the key `maker` created, directly or through keys that it
+ * authorised. The key `spared` is left out, and so is everything that `spared` created.
  */
 export function legacyOf(sources: Sources, maker: string, spared?: string): KeyLegacy {
   const makings = sources.keys.makings.list();
   const reached = new Set([maker]);
-  // The loop also visits the keys that it adds.
+  // A loop over a `Set` also visits the entries that are added during the loop, so this follows chains of
+  // keys.
   for (const key of reached)
     for (const { made, fingerprint } of makings)
       if (fingerprint === key && made !== spared) reached.add(made);
@@ -63,7 +65,7 @@ export function legacyOf(sources: Sources, maker: string, spared?: string): KeyL
   };
 }
 
-/** The revoked keys that have left a working token or key behind. */
+/** Lists the revoked keys that created a token or authorised a key that is still valid. */
 export function revokedWithLegacy(sources: Sources): readonly RevokedKey[] {
   const makers = new Map(sources.keys.makings.list().map(({ fingerprint, label }) => [fingerprint, label]));
   return [...makers]
@@ -77,9 +79,9 @@ export function hasAny({ keys, tokens }: KeyLegacy): boolean {
 }
 
 /**
- * The operator has decided to keep the tokens and keys that a revoked key created. Stops reporting them for
- * the revoked key whose fingerprint begins with `digits`, and returns that key. Returns null if there is no
- * such key.
+ * Call this when the operator has decided to keep the tokens and keys that a revoked key created, so that
+ * they are no longer reported as a problem. `digits` is the beginning of the revoked key's fingerprint.
+ * Returns that key, or null if there is no such key.
  */
 export function dismissLegacy(call: MethodCall, digits: string): Named | null {
   const key = revokedWithLegacy(call).find(({ fingerprint }) => fingerprint.startsWith(digits));

@@ -21,8 +21,8 @@ export interface LineProblem {
 
 // i[impl keys.bad-line]
 /**
- * Parses a keys file. Bad lines are skipped and reported. The other lines still count, even if the file has
- * the wrong encoding.
+ * Parses a keys file. Bad lines are skipped and reported. The keys on the other lines are still accepted,
+ * even if the file has the wrong encoding.
  */
 export function parseKeysFile(bytes: Uint8Array): {
   readonly keys: readonly KeyLine[];
@@ -58,8 +58,9 @@ export function parseKeysFile(bytes: Uint8Array): {
 }
 
 /**
- * Matches a fingerprint and an optional label. It takes exactly 64 hex digits, in any form that
- * `plainFingerprint` accepts, so that a label may begin with digits too.
+ * Matches a fingerprint and an optional label. The fingerprint may have any form that `plainFingerprint`
+ * accepts, including blanks between its digits. The pattern takes exactly 64 hex digits, so that a label that
+ * begins with digits is not read as part of the fingerprint.
  */
 const linePattern = /^([0-9a-f](?:[\s:.-]?[0-9a-f]){63})(?:\s+(.*))?$/i;
 
@@ -72,7 +73,10 @@ function parseLine(content: string): KeyLine | string {
   return problem === null ? { fingerprint, label } : `the label ${problem}`;
 }
 
-/** The same file without the lines of `fingerprint`; comments and everything else stay byte for byte. */
+/**
+ * Returns the file's content without the lines for `fingerprint`. Everything else, including comments, stays
+ * the same byte for byte.
+ */
 export function withoutKey(bytes: Uint8Array, fingerprint: string): Uint8Array {
   return editLines(bytes, (line) => {
     const [, written = ''] = linePattern.exec(line.trim()) ?? [];
@@ -81,7 +85,8 @@ export function withoutKey(bytes: Uint8Array, fingerprint: string): Uint8Array {
 }
 
 /**
- * The file's bytes, null when there is no file. Throws when the file is unreadable or writable by everybody.
+ * Reads the file's bytes, or returns null if there is no file. Throws if the file is unreadable or
+ * world-writable.
  */
 export function readKeysFile(path: string): Uint8Array | null {
   let descriptor: number;
@@ -102,7 +107,7 @@ export function readKeysFile(path: string): Uint8Array | null {
   return readFileSync(descriptor);
 }
 
-/** Replaces the file in one step and keeps its mode. */
+/** Replaces the file atomically, and keeps its permissions. */
 export function replaceKeysFile(path: string, bytes: Uint8Array): void {
   replaceFileDurably(path, bytes, statSync(path).mode & 0o777);
 }

@@ -1,21 +1,23 @@
 /**
- * Notices changes of the keys file. Usually the directory is watched, because editors replace files by
- * renaming. But each write of the database in that directory then wakes the node, so after many writes only
- * the file is watched for a while.
+ * Watches `authorized_keys` for changes.
+ *
+ * Normally it watches the whole directory, because editors replace a file by renaming another file over it.
+ * But the database is in the same directory, so every database write then wakes the node. After many such
+ * writes, it therefore watches only the file for a while.
  */
 import { type FSWatcher, lstatSync, watch } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import type { Timers } from './timers.ts';
 
-/** After this many changes of other files the directory is no longer watched. */
+/** After this many changes to other files in the directory, only the keys file itself is watched. */
 export const otherChangesMax = 64;
-/** The directory is watched again after this time. */
+/** How long only the keys file is watched, before the whole directory is watched again. */
 export const narrowedMs = 60_000;
 
 export interface KeysWatchOptions {
   readonly path: string;
   readonly timers: Timers;
-  /** Time without writes before `changed` is called. */
+  /** Debounce time: `changed` is called once the file has not been written for this long. */
   readonly settleMs: number;
   readonly changed: () => void;
   readonly failed: (error: unknown) => void;
@@ -26,14 +28,15 @@ export class KeysWatch {
   readonly #options: KeysWatchOptions;
   #watcher: FSWatcher | null = null;
   /**
-   * What is being watched. With `absence` the file does not exist and nothing is watched, so `hasAppeared`
-   * has to look for it.
+   * What is being watched. `absence` means that the file does not exist and no watcher runs, so `hasAppeared`
+   * has to check whether the file has been created.
    */
   #watched: 'directory' | 'file' | 'absence' = 'directory';
   #otherChanges = 0;
   /**
    * The file's inode, size and change time when a change was last reported. Closing a watcher drops its
-   * undelivered events, so this is compared after each switch of watchers to find changes that were missed.
+   * undelivered events. So after each switch of watchers, this stamp is compared with the file's current one
+   * to find missed changes.
    */
   #stamp: string;
   #settling: unknown;
@@ -45,7 +48,7 @@ export class KeysWatch {
     this.#watchDirectory();
   }
 
-  /** Whether the file was created while no watcher could notice it. The caller then reads the file. */
+  /** Whether the file has been created while no watcher was running. If so, the caller must read the file. */
   hasAppeared(): boolean {
     if (this.#watched !== 'absence') return false;
     const { kind, stamp } = look(this.#options.path);
@@ -124,8 +127,9 @@ export class KeysWatch {
 }
 
 /**
- * Finds out what is at `path`, with a stamp that changes whenever the file does. The kind `other`, such as a
- * symbolic link, means that only watching the directory shows changes.
+ * Finds out what is at `path`, and returns a stamp that changes whenever the file does. The kind `other` is
+ * anything but a regular file, such as a symbolic link. Its changes can be noticed only by watching the
+ * directory.
  */
 function look(path: string): { readonly kind: 'file' | 'absence' | 'other'; readonly stamp: string } {
   try {

@@ -1,4 +1,7 @@
-/** The nodes a user has met: `$XDG_STATE_HOME/seedling/known_hosts`, one `<address> <fingerprint>` a line. */
+/**
+ * Remembers the fingerprints of the nodes that a user has connected to, as SSH does. Each line of
+ * `$XDG_STATE_HOME/seedling/known_hosts` is `<address> <fingerprint>`.
+ */
 import { dirname } from 'node:path';
 import { fileReason, makeDirectory, readBytes, replaceFileDurably } from '../../support/files/index.ts';
 import { editLines, linesOf, plainFingerprint } from '../../support/text/index.ts';
@@ -6,12 +9,13 @@ import { isFingerprint, normalisePeerAddress } from '../protocol/index.ts';
 import { OperatorError } from './operator-error.ts';
 
 export const knownHostsFileName = 'known_hosts';
-/** The largest file that is read, which has room for some ten thousand nodes. */
+/** The size limit of the file, which is enough for about ten thousand nodes. */
 const knownHostsBytesMax = 1_048_576;
 
 // i[impl hosts.file]
 /**
- * Opens a file of known hosts. Lines that are not an address and a fingerprint are left alone, byte for byte.
+ * Opens a file of known hosts. Lines that do not consist of an address and a fingerprint are preserved byte
+ * for byte.
  */
 export function openKnownHosts(path: string) {
   return {

@@ -1,4 +1,4 @@
-/** Reads lines of JSON from one unidirectional stream, whose data may arrive in any pieces. */
+/** Reads lines of JSON from one unidirectional stream. A line may be split over several chunks of data. */
 import { closeCodes, isObject } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
 import { ByteQueue } from '../transport/index.ts';
@@ -27,7 +27,10 @@ export class LineReader {
     return this.#over;
   }
 
-  /** Starts reading `stream`. Refuses a second stream, and any stream after the end. */
+  /**
+   * Starts reading `stream`. A reader takes only one stream: it refuses a second one, and any stream once the
+   * reader has ended.
+   */
   attach(stream: Stream): void {
     if (this.#over || this.#stream !== null) {
       stream.reset(closeCodes.ok);

@@ -1,6 +1,6 @@
 /**
- * Lines of text in both directions over one bidirectional stream. It carries the feed of a page between a
- * node and its client.
+ * Sends and receives lines of text over one bidirectional stream. It carries the feed, the live updates for
+ * an inspector page, between a node and a client.
  */
 import { closeCodes } from '../protocol/index.ts';
 import { ByteQueue } from '../transport/index.ts';
@@ -11,8 +11,8 @@ export interface LineHandler {
   /** The longest line that is accepted. A longer one closes the stream. */
   readonly lineBytesMax: number;
   /**
-   * Receives each line without the newline. False stops the reading until `resume`; lines that have arrived
-   * are still delivered.
+   * Receives each line without its newline. Return false to pause reading until `resume` is called. Lines
+   * that have already arrived are still delivered.
    */
   line(bytes: Uint8Array): boolean;
   /** Called once, whichever side closed the stream. */
@@ -25,8 +25,8 @@ export class LineStream {
   readonly #stream: Stream;
   readonly #unfinished = new ByteQueue();
   /**
-   * Pieces that the stream had no room for. This list has no limit of its own, so the sender must watch
-   * `bufferedAmount`.
+   * Chunks that wait because the stream's buffer was full. This list has no limit of its own, so the sender
+   * must watch `bufferedAmount`.
    */
   readonly #unsent: Uint8Array[] = [];
   #unsentBytes = 0;
@@ -37,7 +37,10 @@ export class LineStream {
     this.#stream = stream;
   }
 
-  /** Bytes that wait until the other side reads, as on a WebSocket. */
+  /**
+   * How many bytes are queued because the other side has not read them yet, like a WebSocket's
+   * `bufferedAmount`.
+   */
   get bufferedAmount(): number {
     return this.#unsentBytes + this.#stream.bufferedBytes;
   }
@@ -69,7 +72,7 @@ export class LineStream {
 
   /**
    * Closes the stream, and drops unsent lines. Idempotent. As on a WebSocket, the handler's `closed` is
-   * called later, so that the handler's own code can close the stream.
+   * called asynchronously, so the handler may safely call `close` from its own callbacks.
    */
   close(): void {
     if (this.#isClosed) return;

@@ -12,8 +12,8 @@ import { OperatorError } from './operator-error.ts';
 
 // i[impl local.key] g[impl healing.made-again]
 /**
- * For the daemon, at every start: makes the key when it is missing or damaged. Returns the fingerprint to
- * authorise. Throws `IdentityError`.
+ * Creates the local key if it is missing or damaged, and returns its fingerprint. The daemon calls this at
+ * every start, and authorises that fingerprint. Throws `IdentityError`.
  */
 export function ensureLocalOperatorKey(dataDirectory: string): string {
   const path = join(dataDirectory, localKeyFileName);
@@ -27,8 +27,8 @@ export function ensureLocalOperatorKey(dataDirectory: string): string {
 }
 
 /**
- * Reads the key for the command line. Never creates a key, because the running node would refuse it. Throws
- * `OperatorError`.
+ * Reads the local key for the command line. Never creates a key, because the running node would not accept a
+ * new one. Throws `OperatorError`.
  */
 export function readLocalOperatorKey(dataDirectory: string): Identity {
   const path = join(dataDirectory, localKeyFileName);
@@ -43,8 +43,8 @@ export function readLocalOperatorKey(dataDirectory: string): Identity {
 }
 
 /**
- * The user's own key, for nodes elsewhere: made at first use, in a directory of the user's own. Throws
- * `OperatorError`.
+ * Loads the user's personal key, which is used to connect to nodes on other machines. The key is created on
+ * first use, in the user's state directory. Throws `OperatorError`.
  */
 export function loadUserKey(environment: Environment): Identity {
   const path = join(userStateDirectory(environment), 'client.key');

@@ -1,6 +1,7 @@
 /**
- * The form of a method's entry, and what its handler gets. `npm run docs` writes docs/reference/methods.md
- * from the entries, with their comments and those of their results.
+ * The types with which a method of the operator interface is defined. A method has an entry, which declares
+ * its role, parameters and result, and a handler, which runs it. `npm run docs` generates
+ * docs/reference/methods.md from the entries, including the comments on them and on their result types.
  */
 
 import type * as z from 'zod';
@@ -17,24 +18,25 @@ import type { ServedNode } from './served-node.ts';
 
 export interface Entry<Schema extends z.ZodType = z.ZodType, Value = unknown, Paged extends Paging = Paging> {
   /**
-   * The lowest role that may call the method. `read` changes nothing, and shows neither a secret nor a file
-   * of the node's machine. `publish` changes params and trials. Apps need `admin`, because they run commands
-   * and their files can hold secrets.
+   * The lowest role that may call the method.
+   * - `read` is for methods that change nothing, and show neither a secret nor a file on the node's machine.
+   * - `publish` is for methods that change params and trials.
+   * - `admin` is needed for apps, for example, because apps run commands and their files can hold secrets.
    */
   readonly role: OperatorRole;
   /**
-   * The lowest role that may call the method with `dry_run: true`, so that a job for pull requests needs no
-   * key that can publish.
+   * The lowest role that may call the method with `dry_run: true`. With a lower role here, a CI job can check
+   * pull requests without having a key that can publish.
    */
   readonly dryRunRole?: OperatorRole;
   /**
-   * Set for a method that needs a higher role than `read`, but stores nothing. It may be called while an
-   * upgrade can still be rolled back, because the rollback would lose nothing.
+   * Set this for a method that needs a higher role than `read`, but stores nothing. Such a method may be
+   * called while an upgrade of Grove can still be rolled back, because the rollback would lose nothing.
    */
   readonly storesNothing?: true;
   /**
-   * Set for a method that takes `limit` and `offset`. It is true if the result itself is the list, and
-   * otherwise names the field of the result that holds the list.
+   * Set this for a method that returns a list in pages, selected with `limit` and `offset`. Use true if the
+   * result itself is the list. Otherwise give the name of the result's field that holds the list.
    */
   readonly paged?: Paged;
   /**
@@ -55,11 +57,14 @@ export interface Method<
   Call = MethodCall<Node>,
 > extends Entry<Schema, Value, Paged> {
   run(call: Call, params: z.output<Schema>): Result<Value, Refusal> | Promise<Result<Value, Refusal>>;
-  /** Adds details to the rows of one page that would take too long to compute for the whole list. */
+  /**
+   * Adds details to the rows of the requested page. Use it for details that would take too long to compute
+   * for the whole list.
+   */
   describePage?(call: MethodCall<Node>, page: Value): Promise<Value>;
 }
 
-/** The parts of the server that every call can use. */
+/** The parts of the operator server that every method's handler can use. */
 export interface ServerParts<Node extends ServedNode = ServedNode> {
   readonly node: Node;
   readonly methods: ReadonlyMap<string, { readonly role: OperatorRole }>;
@@ -71,10 +76,11 @@ export interface ServerParts<Node extends ServedNode = ServedNode> {
   /** Whole seconds since the node started. */
   uptimeSeconds(): number;
   surroundings(): Surroundings;
-  /** The addresses others can dial, advertised ones first. */
+  /** The addresses at which other nodes can dial this node, with the advertised addresses first. */
   dialableAddresses(): readonly string[];
   /**
-   * The internal state of the node for a bug report, without secrets. Collects data for this many seconds.
+   * Collects the node's internal state for a bug report, for the given number of seconds. The result has no
+   * secrets.
    */
   debug(seconds: number): Promise<{ readonly [part: string]: Json }>;
   /** Reads the configuration again and applies what can change while the node runs. */
@@ -85,8 +91,8 @@ export interface ServerParts<Node extends ServedNode = ServedNode> {
 export interface MethodCall<Node extends ServedNode = ServedNode> extends ServerParts<Node> {
   readonly actor: RequestActor;
   /**
-   * The role of the caller's key. It has already been checked against the method's role. A handler uses
-   * `refuseBelow` where a particular request needs a higher one.
+   * The role of the caller's key. The server has already checked it against the role that the method needs.
+   * If a particular request needs a higher role, the handler checks that with `refuseBelow`.
    */
   readonly role: OperatorRole;
   /**
@@ -94,9 +100,15 @@ export interface MethodCall<Node extends ServedNode = ServedNode> extends Server
    * already has one.
    */
   streamEvents(wanted: EventsWanted): boolean;
-  /** Opens the feed of a page on this connection. Absent without a connection, or on a node without feeds. */
+  /**
+   * Opens the feed, the live updates for an inspector page, on the caller's connection. Absent if the call
+   * did not arrive over a connection, or if the node serves no feeds.
+   */
   openFeed?(): Promise<MethodOutcome>;
-  /** Closes the connections of keys that are no longer authorised, once the answer is out. */
+  /**
+   * Closes the connections of keys that are no longer authorised. That happens after this call's answer has
+   * been sent.
+   */
   recheckTrust(): void;
   /**
    * The fingerprint of the caller's key, even if the request names someone else as its `actor`. Absent for
@@ -110,7 +122,7 @@ export type MethodOutcome = Result<Json, Refusal>;
 /** The parameters as a handler gets them: checked, and with their defaults. */
 export type ParsedBy<Params extends () => z.ZodType> = z.output<ReturnType<Params>>;
 
-/** Carries a type for the compiler. At run time it is empty. */
+/** Tells the compiler the type of a method's result. At run time it is an empty object. */
 export interface ResultType<Value> {
   readonly type?: Value;
 }
@@ -120,10 +132,14 @@ export function result<Value>(): ResultType<Value> {
 }
 
 /**
- * The type of the function that defines a method, and that gives the handler the types of its entry. A
- * handler that answers with a field that `result` lacks does not yield a `Method`, so the mistake fails to
- * compile. A handler that declares that it needs only a `Caller` can also be called without the server, as
- * `node.settings` does.
+ * The type of the function that defines a method. It infers the handler's parameter and result types from the
+ * method's entry.
+ *
+ * If a handler returns a field that `result` does not declare, the function's return type is not a `Method`,
+ * so the mistake fails to compile.
+ *
+ * A handler may declare its first argument as just a `Caller`. It can then also be called without the
+ * operator server, which is what `node.settings` does.
  */
 export type DefineMethod<Node extends ServedNode> = <
   Value,
@@ -152,5 +168,5 @@ type Unless<Undeclared, Defined> = [Undeclared] extends [never]
   : { readonly notInResult: Undeclared };
 type ValueOf<Outcome> = Outcome extends { readonly ok: true; readonly value: infer Value } ? Value : never;
 
-/** The fields of a result, or of the rows of a list. */
+/** The field names of a result. If the result is a list, the field names of its rows. */
 type FieldsOf<Value> = Value extends readonly (infer Row)[] ? keyof Row : keyof Value;

@@ -29,14 +29,15 @@ export function leadingKeys(parts: NodeView): readonly LeadingKey[] {
 }
 
 /**
- * The grants in the history, cached for each payload in force. Reading old payloads takes time, and the
+ * Caches the result of `grantsInHistory` for the payload in force. Reading old payloads takes time, and the
  * result stays the same until the next payload.
  */
 const grantsBefore = new WeakMap<Payload, readonly GrantedTermChain[]>();
 
 /**
- * Lists the grants to standbys that were in force when each earlier term ended. They are read from the stored
- * payloads on which the later terms build, because earlier releases did not store them separately.
+ * Lists the standbys' grants that were in force at the end of each earlier leader's term. Earlier releases
+ * did not store these grants separately. So for each term, they are read from the stored payload on which the
+ * next term builds.
  */
 function grantsInHistory(store: GroveStore, payload: Payload): readonly GrantedTermChain[] {
   return grantsBefore.getOrInsertComputed(payload, () =>
@@ -49,8 +50,9 @@ function grantsInHistory(store: GroveStore, payload: Payload): readonly GrantedT
 
 // g[impl terms.heard]
 /**
- * Whether a member was ever heard from. A report from it or a link to it proves that. So does a known address
- * that no operator gave, because such an address can only have been learned from a link to the member.
+ * Whether this node has evidence that a member has ever connected to the grove. A report from the member or a
+ * link to it is such evidence. So is any address of the member that no operator entered, because that address
+ * can only have been learned from a link to the member.
  */
 export function wasHeard(parts: NodeView, fingerprint: string): boolean {
   if (knownReports(parts).known.get(fingerprint) !== undefined) return true;

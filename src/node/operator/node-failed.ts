@@ -5,8 +5,8 @@ import { problemOf } from '../protocol/index.ts';
 import type { Problem } from './served-node.ts';
 
 /**
- * The problem of a node that has given up, or null while it works. It does not read the database, whose
- * failure may be why the node gave up.
+ * Returns the problem `node-failed` if the node's supervisor has given up after a failure, and null
+ * otherwise. It does not read the database, because a failing database may be the cause.
  */
 export function nodeFailed({ supervisor }: GroveSystem): Problem | null {
   const snapshot = supervisor.getSnapshot();

@@ -1,4 +1,4 @@
-/** The parts of a node that its methods read from. */
+/** The parts of a node from which the methods of the operator interface read its state. */
 import type { GroveSystem } from '../../../actors/index.ts';
 import type { Clock, GroveStore } from '../ports/index.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Errors of the connection between a client and a node. An answer with the field `error` does not count as a
- * failure of the connection.
+ * The errors that a client throws when it cannot get an answer from a node. If the node answers with the
+ * field `error`, that is a refusal, and is returned instead of thrown.
  */
 import { addAbortListener } from 'node:events';
 import type { DialFailure, LinkClosed } from '../ports/transport.ts';
@@ -28,7 +28,7 @@ export class OperatorError extends Error {
     this.failure = failure;
   }
 
-  /** The same value as `failure`, under the name that programs expect of an error. */
+  /** An alias of `failure`, because programs expect an error to have a `code`. */
   get code(): OperatorFailure {
     return this.failure;
   }
@@ -57,7 +57,7 @@ export async function unlessAborted<Value>(
 /** A node answered at the address, but does not offer the protocol that was asked for. */
 export class NotOfferedError extends OperatorError {}
 
-/** The dialled address is the dialling node's own. */
+/** The node has dialled an address that turned out to be its own. */
 export class OwnAddressError extends OperatorError {}
 
 const detailCharactersMax = 256;

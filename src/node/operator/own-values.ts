@@ -14,16 +14,19 @@ import { showValue, sourceOf } from './settings/views.ts';
 type OwnParts = Pick<NodeView, 'system' | 'store' | 'ownFingerprint'>;
 
 /**
- * Caches the payload that a removed node reads its values from, because finding it reads the history. The key
- * is the payload that removed the node.
+ * A node that was removed from the grove reads its values from an earlier payload. That payload is cached
+ * here, because finding it means searching the history. The cache key is the payload that removed the node.
  */
 const keptPayloads = new WeakMap<Payload, Payload>();
 
 // g[impl levels.removal]
 /**
- * The payload from which this node reads the values that apply to it; null outside a grove. A removed node
- * reads the last version that listed it. Later versions lack its groups and the values set for it, so it
- * would fall back to the grove-wide values, which were never meant for it.
+ * Returns the payload from which this node reads its own values, or null outside a grove. Normally that is
+ * the payload in force.
+ *
+ * A node that was removed from the grove reads the last version that still listed it. Later versions lack its
+ * groups and its own values. With those versions it would fall back to the grove-wide values, which were
+ * never meant for it.
  */
 export function ownPayload(parts: OwnParts): Payload | null {
   const { system, store, ownFingerprint } = parts;
@@ -34,9 +37,9 @@ export function ownPayload(parts: OwnParts): Payload | null {
 }
 
 /**
- * Builds a substitute for the last version that listed a removed node, if that version is no longer in the
- * history. It uses the store's table of params, from which apps read, and which still has the node's values.
- * Secrets are left out.
+ * A removed node reads its values from the last version that listed it. If that version is no longer in the
+ * history, this builds a substitute. It takes the values from the store's table of params, which apps read
+ * and which still has the node's values. Secrets are left out.
  */
 function withStoredValues({ trial: _trial, ...current }: Payload, store: OwnParts['store']): Payload {
   const params = store
@@ -47,7 +50,10 @@ function withStoredValues({ trial: _trial, ...current }: Payload, store: OwnPart
   return { ...current, params, secrets: [], values: [] };
 }
 
-/** The level that each of this node's values comes from, by the name of the param. Empty outside a grove. */
+/**
+ * Maps the name of each param to the level (grove, group or member) from which this node gets its value.
+ * Empty outside a grove.
+ */
 export function ownSources(parts: OwnParts): ReadonlyMap<string, ValueSource> {
   const payload = ownPayload(parts);
   if (payload === null) return new Map();

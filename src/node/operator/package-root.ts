@@ -1,6 +1,6 @@
 /**
- * Finds the directory in which the package is installed. It has to search, because the sources and the
- * compiled files lie at different depths below it.
+ * Finds the directory in which the package is installed. It searches upwards from this file, because the
+ * source files and the compiled files are at different depths below that directory.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -13,7 +13,7 @@ export function packageRoot(): string {
   return known;
 }
 
-/** The version in this package's `package.json`, which is read only once. */
+/** Returns the version in this package's `package.json`. The file is read only once. */
 export function packageVersion(): string {
   version ??= (
     JSON.parse(readFileSync(join(packageRoot(), 'package.json'), 'utf8')) as { readonly version: string }

@@ -62,22 +62,25 @@ export type ValuesRequest = z.infer<ReturnType<typeof valuesParams>>;
 export const sha256Schema = () => z.string().regex(/^[0-9a-f]{64}$/, 'must be 64 lowercase hex digits');
 
 /**
- * A grant that the recovery key has signed. It is signed on the machine that has the key, so the key never
- * reaches a node.
+ * A grant (a permission to lead) that was signed with the recovery key. The client signs it on the machine
+ * that has the key, so the key never reaches a node.
  */
 export const recoverySchema = z.strictObject({
   number: z.int().min(0),
   grant: z.string().refine((text) => isHex(text, 64), 'must be 128 lowercase hex digits'),
 });
 
-/** A version by its number, or a set-aside one by its hash. */
+/** Names a version by its number, or a discarded (set-aside) version by its hash. */
 export const fromSchema = z.union([seqSchema, hashSchema]);
 
 export const recoveryKeySchema = z
   .string()
   .refine((text) => publicKeyRefusal(text) === null, 'must be a public key, 64 lowercase hex digits');
 
-/** A label's prefix has to leave room for the number that is appended to it. */
+/**
+ * A token can label new members with a prefix and a number. The prefix must be short enough to leave room for
+ * that number.
+ */
 const labelPrefixCharactersMax = labelCharactersMax - String(usesMax).length;
 
 export const labelPrefixSchema = z.string().superRefine((text, context) => {

@@ -1,4 +1,4 @@
-/** The pause of a client between two tries. */
+/** Lets a client wait between two attempts. */
 import { setTimeout } from 'node:timers/promises';
 
 /** Waits for `ms`, or until the signal aborts. The wait keeps the process alive. */

@@ -1,6 +1,6 @@
 /**
- * Reads the published versions with their changes, newest first. It works in pieces, so that the node stays
- * responsive.
+ * Reads the published versions with their changes, newest first. It yields to the event loop regularly, so
+ * that the node stays responsive.
  */
 
 import type { Clock, GroveStore, StoredVersion } from '../ports/index.ts';
@@ -23,7 +23,7 @@ import type { HistoryEntry } from './results.ts';
 import { turnsOn } from './turns.ts';
 
 const limitDefault = 20;
-/** Versions that `entriesDown` reads at a time. */
+/** How many versions `entriesDown` reads at a time. */
 const versionsAtOnce = 10;
 
 interface HistoryWanted {
@@ -32,7 +32,9 @@ interface HistoryWanted {
   readonly beforeSeq?: number | undefined;
   /** Says whether a version counts towards the limit. Versions that do not count are still listed. */
   readonly counts?: (entry: Pick<HistoryEntry, 'changes'>) => boolean;
-  /** Says whether a version need not be read or listed. */
+  /**
+   * Returns true for a version that the caller is not interested in, so that it need not be read or listed.
+   */
   readonly skips?: (seq: number) => boolean;
 }
 
@@ -47,7 +49,7 @@ export async function historyOf(
   return { ok: true, value: await readHistory(node, wanted) };
 }
 
-/** Lists the history newest first, without the versions that were set aside. */
+/** Lists the history newest first, without the versions that the grove has discarded (set aside). */
 export async function entriesInForce(
   node: NodeView,
   limit: number,
@@ -74,12 +76,13 @@ export async function readHistory(
   for (let counted = 0; counted < most;) {
     const from = entries.at(-1)?.seq ?? beforeSeq;
     let below = from;
-    // Skip versions only if none was set aside, because a set-aside version is listed below the one that
-    // replaced it.
+    // Ignore `skips` if the history has any discarded (set-aside) version. Such a version is listed below the
+    // version that replaced it, so the replacing version must not be skipped.
     while (heads.length === 0 && skips?.(below - 1)) below -= 1;
     let entry = entryBefore(below);
-    // If the version that we skipped down to is damaged, read the skipped version just above it instead. Its
-    // entry then includes the damaged version's changes.
+    // After skipping some versions, the next one to read may turn out to be damaged. Then read the last
+    // skipped version instead, which is just above it. That entry also includes the changes of the damaged
+    // version.
     if (below < from && entry?.seq !== below - 1) entry = entryBefore(below + 1);
     if (entry === null) break;
     entries.push(entry);
@@ -106,8 +109,8 @@ export async function readHistory(
 
 // g[impl terms.set-aside]
 /**
- * Merges the set-aside versions, which a new leader's history left out, into the list. Each is placed below
- * the version that replaced it.
+ * Merges the set-aside versions into the list. These are versions that the grove discarded because a new
+ * leader did not build on them. Each is placed below the version that replaced it.
  */
 function withSetAside(
   entries: readonly HistoryEntry[],
@@ -115,7 +118,8 @@ function withSetAside(
 ): readonly HistoryEntry[] {
   const [newest] = entries;
   if (newest === undefined) return entriesAside;
-  // The replacing version may have been pruned or never received. Then the next newer stored version is used.
+  // This node may have pruned the replacing version, or may never have received it. In that case, place the
+  // discarded version below the next newer version that is stored.
   const placeOf = ({ set_aside_by = 0 }: HistoryEntry) =>
     entries.findLast(({ seq }) => seq >= set_aside_by)?.seq ?? newest.seq;
   return entries.flatMap((entry) => [
@@ -127,8 +131,8 @@ function withSetAside(
 function entryOf(stored: StoredVersion, before: StoredVersion | null): Omit<HistoryEntry, 'actor'> {
   const payload = payloadView(stored.signed.payload);
   const previous = before === null ? null : payloadView(before.signed.payload);
-  // Without the previous payload the changes are unknown, except for the first payload, which starts from
-  // nothing.
+  // A version's changes are found by comparing it with the previous payload, so they are unknown if that
+  // payload is missing. The exception is version 1, which is compared with an empty grove.
   const known = previous !== null || stored.version.seq === 1;
   const retry = retryOf(payload);
   return {
@@ -155,7 +159,8 @@ function successionChanges(previous: Payload, payload: Payload): SuccessionChang
   // grants again.
   if (previous.leader_fp !== leader_fp) return { leader: memberOf(leader_fp) };
   const standbys = standbysOf(payload);
-  // An empty list of standbys is a decision too: the operator wants no standby.
+  // Publishing an empty list of standbys for the first time also counts as a change (`isAnswered`), because
+  // it records that the operator wants no standby.
   const isSame = standbys.join() === standbysOf(previous).join();
   const isAnswered = payload.standby !== undefined && previous.standby === undefined;
   const next = payload.now === true && previous.now !== true ? payload.standby?.[0] : undefined;
@@ -169,14 +174,16 @@ function successionChanges(previous: Payload, payload: Payload): SuccessionChang
 }
 
 /**
- * The fingerprints of the standbys, by rank. Rank 0 is left out, because it is the member that the grove is
- * being handed to.
+ * Returns the fingerprints of the standbys, ordered by rank. Rank 0 is left out, because it marks the
+ * successor in a hand-over and not a real standby.
  */
 function standbysOf({ standby = [] }: Payload): readonly string[] {
   return standby.filter(({ rank }) => rank > 0).map(({ leader_fp }) => leader_fp);
 }
 
-/** The versions in force, from `fromSeq` down. */
+/**
+ * Yields the history entries from version `fromSeq` downwards, without the discarded (set-aside) versions.
+ */
 export async function* entriesDown(parts: NodeView, fromSeq: number): AsyncGenerator<HistoryEntry> {
   let beforeSeq = fromSeq + 1;
   for (let read = 0; read < historyVersionsMax; read += versionsAtOnce) {

@@ -1,4 +1,7 @@
-/** Reads a request: strict JSON, then the envelope. Each method checks its own `params`. */
+/**
+ * Parses a request as strict JSON, and checks its outer fields, such as `method` and `actor`. Each method
+ * checks its own `params`.
+ */
 import * as z from 'zod';
 import { limitsOf, parseStrictJson, printable, refuse } from '../protocol/index.ts';
 import type { Json, Refusal, RequestActor, Result } from '../protocol/types.ts';
@@ -43,8 +46,8 @@ export function parseRequest(bytes: Uint8Array, capacityBytes?: number): Result<
 }
 
 /**
- * Makes the texts of an actor safe to print. They come from a client, and go into the audit log, into events
- * and into the node's log.
+ * Makes the fields of a request's author (`actor`) safe to print. They come from a client, and go into the
+ * audit log, into events and into the node's log.
  */
 function printableActor(actor: z.infer<typeof actorSchema>): RequestActor {
   const id = printable(actor.id, actorCharactersMax);
@@ -55,8 +58,9 @@ function printableActor(actor: z.infer<typeof actorSchema>): RequestActor {
 }
 
 /**
- * A replacer for `JSON.stringify` that throws for a value that JSON would drop or turn into null. Losing one
- * silently is dangerous, because a change without its `on` goes to the whole grove.
+ * A replacer for `JSON.stringify`. It throws for a value that JSON would drop or turn into null, such as a
+ * function or NaN. Losing a value silently is dangerous: a change that loses its field `on` would apply to
+ * the whole grove instead of one member or group.
  */
 export function keepingEveryValue(field: string, value: unknown): unknown {
   const isLost =

@@ -1,15 +1,15 @@
 /** The roles of operators' keys. Each method's entry says which role it needs. */
 import { type Refused, refuse } from '../protocol/index.ts';
 
-/** The roles from lowest to highest. Each may do everything that the roles before it may. */
+/** The roles from lowest to highest. Each role includes the rights of the roles before it. */
 export const roles = ['read', 'publish', 'admin'] as const;
 /** `read`, `publish` or `admin`. */
 export type OperatorRole = (typeof roles)[number];
 
 // i[impl roles.refusal]
 /**
- * Refuses a caller whose role is below `needed`, and returns null otherwise. `action` is the subject of the
- * message, such as "changing groups".
+ * Refuses a caller whose role is below `needed`, and returns null otherwise. The refusal's message begins
+ * with `action`, as in "changing groups needs the role admin".
  */
 export function refuseBelow(
   needed: OperatorRole,
@@ -17,8 +17,8 @@ export function refuseBelow(
   action: string,
   advice = `an admin can change that with \`keys authorise KEY --role ${needed}\``,
 ): Refused | null {
-  // Refuse only the roles that are known to be lower. A caller that was written before roles existed passes
-  // no role, and counts as `admin`.
+  // Refuse only a role that is known to be lower than `needed`, and so let a missing role pass. Calling code
+  // that was written before roles existed passes no role, and counts as `admin`.
   if (!roles.slice(0, roles.indexOf(needed)).includes(role)) return null;
   const message = `${action} needs the role ${needed}, and this key has the role ${role}: ${advice}`;
   return refuse('unauthorized', message, { role, role_needed: needed });

@@ -1,6 +1,6 @@
 /**
- * Adds a warning to the answer of a change that nearly fills the version, because a CI job that applies a
- * file never reads `status`.
+ * If a change brings the grove's version close to its size limit, adds a warning to the answer. A warning in
+ * `status` is not enough, because a CI job that applies a params file never reads `status`.
  */
 import { isShortOfBytes, moreRoom, roomOf } from '../protocol/index.ts';
 import type { Payload } from '../protocol/types.ts';

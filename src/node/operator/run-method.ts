@@ -11,7 +11,10 @@ import { refuseBelow } from './roles.ts';
 import { ownWords } from './schema-words.ts';
 import { countSchema, refuseShape } from './schemas.ts';
 
-/** The largest page, which has more entries than any list. */
+/**
+ * The maximum and default page size. It is larger than any list, so by default a method returns its whole
+ * list.
+ */
 const entriesMax = 100_000;
 
 const pageSchema = z.object({
@@ -22,8 +25,8 @@ const pageSchema = z.object({
 type Params = { readonly [key: string]: Json };
 
 /**
- * Runs one call of a method. An error that the handler throws is a fault of the node, which the caller turns
- * into `internal`.
+ * Runs one call of a method. If the handler throws, that is a fault of the node. The exception is passed on,
+ * and the server answers with the error code `internal`.
  */
 export async function runMethod(
   name: string,
@@ -36,8 +39,9 @@ export async function runMethod(
     return refuse('unknown_method', `this node has no method ${printable(name, 128)}`);
   const { role, dryRunRole = role, storesNothing, paged } = method;
   const isDryRun = params.dry_run === true;
-  // Changes are refused while an upgrade can still be rolled back. A method above the role `read` counts as a
-  // change unless its entry says otherwise, so that a new method is covered by default.
+  // Changes are refused while an upgrade of Grove can still be rolled back. Every method that needs more than
+  // the role `read` counts as a change, unless it sets `storesNothing`. That way a new method is covered by
+  // default.
   const isChange = role !== 'read' && storesNothing !== true && !isDryRun;
   const refusal =
     // i[impl roles.preview]
@@ -52,7 +56,10 @@ export async function runMethod(
 
 const schemaOf = memoized((entry: Entry) => entry.params());
 
-/** Checks a request's parameters against the method's schema. `within` names the request in a refusal. */
+/**
+ * Checks a request's parameters against the method's schema. `within` is the name by which a refusal refers
+ * to the request.
+ */
 function parseParams<Schema extends z.ZodType>(
   entry: Entry<Schema>,
   params: unknown,

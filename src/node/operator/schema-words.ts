@@ -1,4 +1,4 @@
-/** Error texts for refused parameters. The schema library's own texts name JavaScript types. */
+/** Error messages for invalid parameters. They replace Zod's own messages, which name JavaScript types. */
 import type * as z from 'zod';
 
 const types: { readonly [type: string]: string | undefined } = {
@@ -11,7 +11,10 @@ const types: { readonly [type: string]: string | undefined } = {
   record: 'a map of fields',
 };
 
-/** For `safeParse(value, { error: ownWords })`. Messages written in the schema take precedence. */
+/**
+ * Turns a Zod issue into a message for operators. Use it as `safeParse(value, { error: ownWords })`. A
+ * message that the schema itself defines takes precedence.
+ */
 export function ownWords(issue: z.core.$ZodRawIssue): string {
   switch (issue.code) {
     case 'invalid_type':

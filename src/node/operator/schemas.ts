@@ -1,4 +1,7 @@
-/** The building blocks of parameter schemas, and how a refused parameter is named to the operator. */
+/**
+ * The building blocks of the methods' parameter schemas, and the refusal that tells an operator which
+ * parameter is invalid.
+ */
 import * as z from 'zod';
 import { fingerprintProblem, isTimeZone, plainFingerprint, plainLabel } from '../../support/text/index.ts';
 import {
@@ -23,15 +26,18 @@ function refusing(problemOf: (text: string) => string | null) {
   };
 }
 
-/** A whole fingerprint: invitations, new operator keys and pinned leaders need all 64 digits. */
+/**
+ * A complete fingerprint of 64 digits. An abbreviation is not enough to invite a member, to authorise an
+ * operator key or to pin a leader.
+ */
 export const fingerprintSchema = z
   .string()
   .superRefine(refusing(fingerprintProblem))
   .transform(plainFingerprint);
 
 /**
- * The name by which an operator refers to a known member or operator key: a label, a fingerprint or its
- * beginning. See `findByName`.
+ * The name by which an operator refers to a known member or operator key: a label, a fingerprint, or the
+ * beginning of a fingerprint. See `findByName`.
  */
 export const nameSchema = z.string().max(256);
 
@@ -57,7 +63,10 @@ export const countSchema = (min: number, max: number) => {
 
 export const seqSchema = countSchema(1, Number.MAX_SAFE_INTEGER);
 
-/** Names a set-aside version, whose number may also be that of a version in the history. */
+/**
+ * A hash, or its beginning, that names a discarded (set-aside) version. The number of such a version is
+ * ambiguous, because a version in the history may have the same number.
+ */
 export const hashSchema = z
   .string()
   .regex(/^[0-9a-f]{8,64}$/, 'must be 8 to 64 lowercase hex digits of a hash');
@@ -70,12 +79,12 @@ export const timeZoneSchema = z
 
 export const noParams = z.strictObject({});
 
-/** The longest text in any field of an actor. */
+/** The length limit for each field of a request's author (`actor`). */
 export const actorCharactersMax = 256;
 
 /**
- * The actor that a client may name in its request. The kind `grove` is reserved for changes that come from
- * the grove.
+ * The author (`actor`) that a client may name in its request. A client cannot use the kind `grove`, which is
+ * reserved for changes that come from the grove.
  */
 export const actorSchema = z.strictObject({
   kind: z
@@ -88,11 +97,11 @@ export const actorSchema = z.strictObject({
   session: z.string().max(actorCharactersMax).optional(),
 });
 
-/** The system's user who runs a command on the node's own machine. */
+/** The name of the system user who runs a command on the node's own machine. */
 export const userSchema = z.string().min(1).max(actorCharactersMax);
 
 // i[impl request.params]
-/** Turns the first mistake that a schema found into a refusal that names its field. */
+/** Turns the first error that a schema found into a refusal that names the invalid field. */
 export function refuseShape(error: z.ZodError, within: string): Refused {
   const issue = error.issues[0];
   if (issue === undefined) return refuse('invalid_request', `${within} is not usable`);

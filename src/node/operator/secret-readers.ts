@@ -26,17 +26,17 @@ import type { Changed, SecretAdvice } from './results.ts';
 import type { ServedNode } from './served-node.ts';
 
 /**
- * Call this before a change of members or leaders, and call the returned function afterwards. That function
- * returns the answer's fields about the readers of secrets. Changes of params are not covered, because
- * `guardAndSubmit` describes them, also in a dry run.
+ * Call this before a change of members or leaders, and call the returned function after the change. That
+ * function says how the readers of secrets have changed, as fields for the method's answer. Changes of params
+ * are not covered here, because `guardAndSubmit` describes those, also in a dry run.
  */
 export function watchReaders(
   node: ServedNode,
   change: Change,
 ): (after?: Payload | null) => Omit<Changed, 'seq'> {
   const before = change.kind === 'settings' || change.kind === 'trial' ? null : currentPayload(node);
-  // Collect the advice for the next leader now. After a hand-over this node may already be a follower, whose
-  // status has no such advice.
+  // Collect the advice for the next leader before the change. It comes from the leader's status, and after a
+  // hand-over this node may already be a follower, whose status has no such advice.
   const forNext = before === null ? [] : forNextLeader(node, change, before);
   return (after = currentPayload(node)) => {
     if (before === null || after === null || secretsByKey(before).size === 0) return {};
@@ -55,9 +55,9 @@ export function watchReaders(
 
 // g[impl secret.new-readers]
 /**
- * Describes the members that became readers of secrets with `after`, and those that ceased to be. An empty
- * field is left out. If a dry run has a `refusal` that already names a secret and its new readers, no note
- * repeats them.
+ * Describes which members gain or lose access to secrets between `before` and `after`. A field of the result
+ * is left out if it is empty. In a dry run, `refusal` may already name a secret and its new readers, and the
+ * notes then do not repeat them.
  */
 export function describeReaderChanges(
   before: Payload,
@@ -87,8 +87,8 @@ export function describeReaderChanges(
 }
 
 /**
- * No operator is there when a machine enrols, so the answer to a new token names the secrets that the machine
- * will read.
+ * Builds notes that say which secrets a machine can read if it joins with a new token. The notes are shown
+ * when the token is created, because no operator is present later, when a machine enrols.
  */
 export function tokenNotes(node: ServedNode, groups: readonly string[]): readonly string[] {
   const current = currentPayload(node);
@@ -102,13 +102,13 @@ export function tokenNotes(node: ServedNode, groups: readonly string[]): readonl
   return describeReaders(after, gainedReaders(current, after), 'can read').map((text) => `${text}.`);
 }
 
-/** How many secrets get a note of their own. */
+/** `readerNotes` names the readers of at most this many secrets, in one note each. */
 const namedMax = 10;
 
 // g[impl secret.readers-named]
 /**
- * Says who can read each secret that the change sets, tries or promotes, in one sentence each. The operator
- * needs that, because a revert or a params file may change who can read a secret.
+ * Returns a note for each secret that the change sets, puts on trial or promotes, which says who can read the
+ * secret. The operator needs to see that, because a revert or a params file may change a secret's readers.
  */
 export function readerNotes(before: Payload, after: Payload): readonly string[] {
   const secrets = newSecrets(before, after).filter(isSealed);
@@ -123,8 +123,8 @@ export function readerNotes(before: Payload, after: Payload): readonly string[] 
 
 // g[impl secret.left-group]
 /**
- * One sentence for each set of secrets that members could read until they left a group or lost a role with
- * this change.
+ * With this change, members may lose access to secrets because they leave a group or lose a role. They may
+ * still know the old values, so this returns notes that advise setting new ones.
  */
 function formerReaderNotes(before: Payload, after: Payload): readonly string[] {
   return describeReaders(after, lostReaders(before, after), 'could read').map(
@@ -134,8 +134,9 @@ function formerReaderNotes(before: Payload, after: Payload): readonly string[] {
 
 // g[impl secret.exposed]
 /**
- * Advises revoking the secrets that only a removed member had. They are deleted together with the member, so
- * the status cannot name them later.
+ * A removed member may have had secrets that were set for it alone. This advises the operator to revoke them
+ * wherever they are accepted. The advice must be given now: the secrets are deleted together with the member,
+ * so `status` cannot name them later.
  */
 function ofOwnSecrets(before: Payload, after: Payload): readonly SecretAdvice[] {
   const staying = new Set(after.members.map(({ fp }) => fp));
@@ -163,8 +164,8 @@ function ofRemoved(node: ServedNode, before: Payload, after: Payload): readonly 
 // g[impl secret.next-leader]
 /**
  * When a member becomes a standby or the next leader, lists the secrets that revoked members may still know.
- * Each node keeps its own record of removals, so the next leader cannot warn about members that were revoked
- * before it joined.
+ * The operator should keep that list. Each node has its own record of removals, so the next leader cannot
+ * warn about members that were revoked before it joined.
  */
 function forNextLeader(node: ServedNode, change: Change, current: Payload): readonly SecretAdvice[] {
   if (change.kind !== 'hand-over' && !(change.kind === 'standby' && change.add)) return [];
@@ -187,9 +188,9 @@ function exposedInStatus(
 
 // g[impl secret.former-leaders]
 /**
- * Advises new values for the secrets that a former leader or standby can still read. The payload does not
- * show whether that member was chosen as a reader, or became one only through its role. So it is not removed
- * automatically, and the operator has to decide.
+ * Advises new values for the secrets that a former leader or standby can still read. That member is not
+ * removed from the readers automatically. The payload does not show whether an operator chose it as a reader,
+ * or whether it became one only through its role. So the operator has to decide.
  */
 function ofFormerLeaders(change: Change, before: Payload, after: Payload): readonly SecretAdvice[] {
   const nextLeader = change.kind === 'hand-over' ? change.fp : after.leader_fp;
@@ -214,8 +215,8 @@ function ofFormerLeaders(change: Change, before: Payload, after: Payload): reado
 }
 
 /**
- * The word for a member in a shell command: its label, or the beginning of its fingerprint if the label would
- * need quotes.
+ * Returns how to name a member in a shell command: by its label, or by the beginning of its fingerprint if
+ * the label would need quotes.
  */
 function wordFor(fingerprint: string, label: string | undefined): string {
   return label !== undefined && /^\w[\w.-]*$/.test(label) ? label : fingerprint.slice(0, 16);

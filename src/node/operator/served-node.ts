@@ -1,4 +1,7 @@
-/** A node as its methods see it: the commands that it takes, and its status. */
+/**
+ * The interface between the operator methods and the node that they control: the commands that the node
+ * accepts, and the types of its status.
+ */
 
 import type { Invite } from '../protocol/joining/invite.ts';
 import type { Room } from '../protocol/payload/payload-room.ts';
@@ -9,8 +12,8 @@ import type { NodeView } from './node-view.ts';
 import type { NamedMember } from './settings/types.ts';
 
 /**
- * A node as its methods use it. The daemon implements these functions, because they also involve deploying or
- * the node's machine.
+ * The node as the operator methods use it. The daemon implements these functions, because they also need the
+ * code that deploys apps, or access to the machine.
  */
 export interface ServedNode extends NodeView {
   status(): GroveStatus;
@@ -20,14 +23,20 @@ export interface ServedNode extends NodeView {
    * The state of each member, sorted by fingerprint. Recently revoked members come last, the latest first.
    */
   memberStates(): readonly KnownMember[];
-  /** Waits a few seconds for the given members, and returns those that have joined but cannot be reached. */
+  /**
+   * Gives the listed members a few seconds to answer, and returns those that still cannot be reached. Members
+   * that have never joined are not returned.
+   */
   stillAway(fingerprints: readonly string[]): Promise<readonly NamedMember[]>;
-  /** Whether this leader has links to its members, and none of them answers within a few seconds. */
+  /**
+   * Whether this leader seems to be cut off: it has links to members, but no member answers within a few
+   * seconds.
+   */
   hasOnlyDeadLinks(): Promise<boolean>;
   execute: Execute;
   /**
-   * Runs a method's handler. If the client withdraws `requestId` while the handler runs, a change that the
-   * handler has not submitted yet is stopped too.
+   * Runs a method's handler so that the client can withdraw the request by its `requestId`. A withdrawal
+   * while the handler runs also stops a change that the handler has not submitted yet.
    */
   withdrawable<Outcome extends Result<unknown, Refusal>>(
     requestId: string,
@@ -38,8 +47,8 @@ export interface ServedNode extends NodeView {
 }
 
 /**
- * Executes a command, and resolves with its result: `grove_id`, `seq`, `members_count`, `leader_fp` and
- * `invite`, as far as they apply. Never rejects.
+ * Executes a command, and resolves with its result. Depending on the command, the result has fields such as
+ * `grove_id`, `seq`, `members_count`, `leader_fp` and `invite`. Never rejects.
  */
 export type Execute = (
   command: GroveCommand,
@@ -49,17 +58,19 @@ export type Execute = (
 declare const reviewMark: unique symbol;
 
 /**
- * A change whose values and apps have been checked by the guards of deploying. Only `guardAndSubmit` produces
- * this type, so the node's own code cannot publish such a change unchecked.
+ * A change that has been checked by the guards for values and apps. Only `guardAndSubmit` produces this type,
+ * so the compiler keeps the node's own code from publishing an unchecked change.
  */
 export type ReviewedChange = Change & { readonly [reviewMark]: true };
 
 // i[impl guards.only-door]
 /**
  * The kinds of change that may be published without the checks of values and apps in `guardAndSubmit`. A new
- * kind needs those checks until it is listed here. A removal or a change of leaders may be an emergency, and
- * must never wait for a check of apps. During an enrolment no operator is there to accept a guard, so the
- * checks run when the token is created. The other kinds change no member's values or label.
+ * kind needs those checks until it is listed here. The listed kinds are exempt for these reasons:
+ * - A removal or a change of leaders may be an emergency, and must never wait for a check of apps.
+ * - During an enrolment no operator is present to accept a guard, so the checks run when the token is
+ *   created.
+ * - The other kinds change no member's values or label.
  */
 export const unreviewedKinds = [
   'revoke',
@@ -84,8 +95,8 @@ export type GroveCommand =
       readonly type: 'change';
       readonly change: PublishableChange;
       /**
-       * The version that must be in force. If another change came first, the command is refused with
-       * `current_seq`.
+       * The change is published only if this version is in force. Otherwise the command is refused, and the
+       * refusal names the actual version as `current_seq`.
        */
       readonly expectSeq?: number;
       /**
@@ -95,18 +106,21 @@ export type GroveCommand =
       readonly reviewedSeq?: number;
       /** The codes of the guards to lift. */
       readonly accept?: readonly string[];
-      /** What the client calls this request, so that it can withdraw it. */
+      /** An id that the client chose for this request, with which it can withdraw the request. */
       readonly requestId?: string;
-      /** The values of the `secrets` of a `settings` change, in their order. */
+      /** For a `settings` change: one value for each of its `secrets`, in the same order. */
       readonly secretValues?: readonly string[];
     }
   | {
       readonly type: 'join';
       readonly invite: Invite;
-      /** The secret of an enrolment token, with which the node first asks the leader to list it. */
+      /**
+       * The secret of an enrolment token. If it is given, the node first asks the leader to add it as a
+       * member, and then joins.
+       */
       readonly secret?: string;
       readonly acceptRollback?: boolean;
-      /** Leaves the present grove in order to join the new one. */
+      /** If true, the node leaves its current grove in order to join the new one. */
       readonly instead?: boolean;
       readonly requestId?: string;
     }
@@ -115,29 +129,37 @@ export type GroveCommand =
    * carried out.
    */
   | { readonly type: 'withdraw'; readonly requestId: string }
-  /** Leaves a grove that nobody can lead any more, and founds one with its members and params. */
+  /**
+   * Leaves a grove that nobody can lead any more, and founds a new grove with the same members and params.
+   */
   | {
       readonly type: 'found-again';
-      /** The version to go on from, by number or hash. */
+      /** The version whose members and params the new grove starts with, given by number or hash. */
       readonly from?: number | string | undefined;
       readonly keepsLeader?: boolean | undefined;
       readonly accept?: readonly string[] | undefined;
     }
-  /** Ends the problem about the undone version whose hash begins with `hash`. */
+  /**
+   * Dismisses the problem that reports the lost changes of a discarded version. `hash` is the beginning of
+   * that version's hash.
+   */
   | { readonly type: 'dismiss'; readonly hash: string }
-  /** Where a member can be reached now: `ip:port`, `[ip]:port` or `name:port`. */
+  /** Tells the node an address at which a member can be reached: `ip:port`, `[ip]:port` or `name:port`. */
   | {
       readonly type: 'add-address';
       readonly fingerprint: string;
       readonly address: string;
-      /** The member is dialled there every 10 s for an hour. */
+      /** If true, the node dials the member at this address every 10 s for an hour. */
       readonly repeats?: boolean;
     }
   | { readonly type: 'leave'; readonly accept?: readonly string[] | undefined }
-  /** Takes the parked payload of this number, however far ahead it is. */
+  /**
+   * Applies the payload with this `seq`, which the node has stored but not applied (parked) because it is too
+   * far ahead.
+   */
   | { readonly type: 'accept-jump'; readonly seq: number };
 
-/** The node's life in a grove, as operators see it. */
+/** The state of the node's membership in a grove, as operators see it. */
 export type GroveState =
   'outside' | 'joining' | 'following' | 'leading' | 'suspected-revoked' | 'revoked' | 'degraded';
 
@@ -147,7 +169,7 @@ export type Problem = Described<ProblemCode>;
 export interface Advice extends Described<AdviceCode> {
   /** The member that the advice is about, if it is about one. */
   readonly fingerprint?: string;
-  /** The exposed secrets that it names, such as `vpn-key on north`. */
+  /** The secrets that a revoked member may still know, such as `vpn-key on north`. */
   readonly secrets?: readonly string[];
 }
 
@@ -171,11 +193,11 @@ export type GroveStatus =
       readonly members_count: number;
       readonly params_count: number;
       readonly connected_peers: number;
-      /** A member has dialled this node since its start. */
+      /** Whether any member has dialled this node since the node started. */
       readonly was_dialled: boolean;
       readonly problems: readonly Problem[];
       readonly advice: readonly Advice[];
-      /** The room left in a version. Absent while the stored version cannot be read. */
+      /** The free space in a version. Absent while the stored version cannot be read. */
       readonly room?: Room;
     };
 
@@ -184,15 +206,15 @@ export interface PeerStatus {
   readonly label: string | null;
   readonly connected: boolean;
   readonly direction: 'inbound' | 'outbound' | null;
-  /** The carrier of the link; null without a link. */
+  /** The link's transport; null without a link. */
   readonly carrier: 'quic' | 'tcp' | null;
   readonly seq: number | null;
   readonly addresses: readonly string[];
-  /** An address at which a dial reached the member, of this node or of a peer. Absent when none is known. */
+  /** An address at which this node or a peer has successfully dialled the member. Absent if none is known. */
   readonly reached_at?: string;
-  /** On the leader: the address that an operator or an invite gave for a member that has linked. */
+  /** On the leader: the address that an operator or an invite gave, once the member has connected. */
   readonly given_at?: string;
-  /** The member's links come from an address that is not its own, and no dial has reached it. */
+  /** The member connects from an address that is not its own, and no dial has reached it. */
   readonly behind_nat?: true;
   readonly last_connected_at: string | null;
   readonly last_seen_at: string | null;

@@ -1,15 +1,18 @@
-/** Whether a node is the machine's service, which is started with `systemctl` and never by hand. */
+/**
+ * Finds out whether a node runs as the machine's systemd service. Such a node is started with `systemctl`,
+ * and never by hand.
+ */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 
-/** Where the node of root or of the service has its data. */
+/** The data directory of the systemd service, which is also the default for a node that root starts. */
 export const serviceDirectory = '/var/lib/seedling';
 
 const unitDirectories = ['/etc', '/usr/local/lib', '/usr/lib', '/lib'];
 
 /**
- * Whether the data directory is that of the systemd service. Systemd must be running, because a container has
- * the package's unit file too.
+ * Whether the data directory is that of the systemd service. The unit file alone does not prove that, because
+ * the package also installs it in containers without systemd. So this also checks that systemd is running.
  */
 export function isService(dataDirectory: string): boolean {
   return (

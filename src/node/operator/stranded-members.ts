@@ -2,9 +2,10 @@
  * Keeps the leader from revoking a hub if some members know no other hub. Those members would be stranded:
  * they could no longer reach the grove.
  *
- * Reports carry no addresses, so the leader has to infer which hubs a member knows. A member knows a hub if
- * it has a version that lists the hub, and was running after the hub had joined. Where the evidence is
- * missing, the member counts as stranded, because a needless refusal is cheaper than a journey to its site.
+ * Reports carry no addresses, so the leader has to infer which hubs a member knows. It assumes that a member
+ * knows a hub if the member has a version that lists the hub, and was running after the hub had joined.
+ * Without such evidence the member counts as stranded, because a needless refusal is cheaper than a journey
+ * to the member's site.
  */
 
 import type { Named } from '../../support/text/index.ts';
@@ -27,13 +28,16 @@ type KnownPeer = Pick<
   'fingerprint' | 'connected' | 'addresses' | 'reached_at' | 'given_at' | 'behind_nat' | 'last_connected_at'
 >;
 
-/** What the leader knows of the other members. */
+/** The facts from which the leader infers whether a member would be stranded without a hub. */
 export interface FleetEvidence {
   readonly peers: readonly KnownPeer[];
   readonly members: readonly KnownMember[];
-  /** A member has dialled the leader. */
+  /** Whether any member has dialled the leader, which shows that the leader accepts dials. */
   readonly wasDialled: boolean;
-  /** The members of a version, ascending; null when the leader no longer has it. */
+  /**
+   * Returns the sorted fingerprints of the members in version `seq`, or null if the leader no longer has that
+   * version.
+   */
   listedBy(seq: number): readonly string[] | null;
 }
 
@@ -41,8 +45,8 @@ const namedMax = 10;
 const running: readonly KnownMember['state'][] = ['up-to-date', 'applying', 'failing', 'behind'];
 
 /**
- * Refuses to remove a hub that is the last one that some members know. Returns null when the removal may go
- * ahead. `successorAt` is the address of a new machine that replaces the hub in the same version.
+ * Refuses to remove a hub if some members know no other hub. Returns null when the removal may go ahead.
+ * `successorAt` is the address of a new machine that replaces the hub in the same version.
  */
 export function refuseStranding(
   node: ServedNode,
@@ -54,8 +58,8 @@ export function refuseStranding(
 
 // g[impl removal.last-hub]
 /**
- * Like `refuseStranding`, for several members that are removed in one version. None of them counts as a
- * remaining hub, or as stranded.
+ * Like `refuseStranding`, for several members that are removed in one version. A member that is being removed
+ * does not count as a remaining hub, and does not count as stranded.
  */
 export function refuseStrandingAll(
   node: ServedNode,
@@ -111,7 +115,8 @@ export function strandedWithout(
       .map((peer) => peer.fingerprint),
   );
   return fleet.members.filter((member) => {
-    // A member that never reported has not joined, and gets a fresh invite when it does.
+    // A member that has never sent a report (`seq` is null) cannot be stranded. It has not joined yet, and
+    // gets a fresh invite when it joins.
     if (!dependants.has(member.fingerprint) || member.seq === null) return false;
     const listed = fleet.listedBy(member.seq);
     if (listed !== null && !isListed(listed, fingerprint)) return false;
@@ -120,8 +125,8 @@ export function strandedWithout(
 }
 
 /**
- * Picks the hubs, which are the members that can be dialled. If any has a public address, those with only
- * private ones are left out, because they serve just their own site.
+ * Picks the hubs, which are the members that can be dialled. If any hub has a public address, hubs with only
+ * private addresses are left out, because they serve just their own site.
  */
 function hubsAmong(peers: readonly KnownPeer[]): readonly KnownPeer[] {
   const dialable = peers.filter((peer) => dialledAt(peer).length > 0);
@@ -138,8 +143,9 @@ function dialledAt({ reached_at, given_at }: KnownPeer): readonly string[] {
 }
 
 /**
- * Whether members will reach another machine at an address that they know for the removed hub. If the hub has
- * a host name, any successor will do, because the name can be pointed to the successor's address.
+ * Whether another machine will answer at one of the removed hub's addresses, so that members can still
+ * connect there. That machine can be the hub's successor or another hub. If the removed hub has a host name,
+ * any successor counts, because the name can be pointed to the successor's address.
  */
 function keepsAnswering(
   hub: KnownPeer,
@@ -162,8 +168,9 @@ function reachesLeader(
   hub: KnownPeer,
 ): boolean {
   if (connected) return true;
-  // The member is not connected, and its address is private. It may have been set up in the leader's own
-  // network and then shipped to its site, from where it reaches only the public hub.
+  // A disconnected member with a private address may no longer be able to reach the leader. It may have been
+  // set up in the leader's own network and then shipped to its site, from where it reaches only the public
+  // hub.
   if (isInPublic(hub) && isPrivateAddress(address)) return false;
   return last_connected_at !== null && (wasDialled || behind_nat !== true);
 }
@@ -176,8 +183,8 @@ function knowsHub(
   const isListedBy = (version: number) => version > 0 && isListed(listedBy(version) ?? [], hub.fingerprint);
   if (seq === null || !isListedBy(seq)) return false;
   if (running.includes(state) || isListedBy(seq - 1)) return true;
-  // The hub was first listed in the last version that the member received, so the hub may have joined only
-  // after the member went off. Compare the times to find out.
+  // The hub first appears in the last version that the member received. So the hub may have joined only after
+  // the member stopped running, and the member would not know its address. Compare the times to find out.
   const ranUntil = state === 'off' ? since : heard_at;
   return (
     ranUntil !== null &&

@@ -4,7 +4,7 @@ export interface Timers {
   clearTimeout(handle: unknown): void;
 }
 
-/** The process's own timers. They never keep the process alive. */
+/** The real timers. A pending timer never keeps the process alive. */
 export const backgroundTimers: Timers = {
   setTimeout: (callback, delayMs) => setTimeout(callback, delayMs).unref(),
   clearTimeout: (handle) => clearTimeout(handle as NodeJS.Timeout),

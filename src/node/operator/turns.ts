@@ -1,13 +1,16 @@
-/** Cuts long work into pieces, so that links and timers get their turn in between. */
+/**
+ * Splits long work into time slices, called turns. Between two turns the event loop runs, so that links and
+ * timers are not held up.
+ */
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import type { Clock } from '../ports/index.ts';
 
-/** How long one piece of work may take. Reading one payload of full size takes about as long. */
+/** How long one time slice may take. Reading one payload of the maximum size takes about as long. */
 const turnMsMax = 8;
 
 export interface Turns {
   isOver(): boolean;
-  /** Lets the event loop run, and begins the next turn. */
+  /** Yields to the event loop, and then begins the next time slice. */
   pause(): Promise<void>;
 }
 
@@ -22,14 +25,17 @@ export function turnsOn(clock: Clock): Turns {
   };
 }
 
-/** Lets the event loop run once, whatever the node's clock does. */
+/**
+ * Yields to the event loop once. It does not use the node's clock, so it also works when that clock is
+ * simulated.
+ */
 export function passTurn(): Promise<void> {
   return setImmediate();
 }
 
 /**
- * Waits with the machine's real timers, for something that happens outside the node. With `ref: false`, the
- * process may end meanwhile.
+ * Waits with a real timer instead of the node's clock. Use it to wait for something that happens outside the
+ * node. With `ref: false`, the wait does not keep the process alive.
  */
 export function passTime(delayMs: number, { ref = true } = {}): Promise<void> {
   return setTimeout(delayMs, undefined, { ref });

@@ -9,7 +9,8 @@ import { type OperatorRole, refuseBelow } from './roles.ts';
 
 // i[impl request.user]
 /**
- * Splits a stored actor into `actor`, with the fields that programs know, and the system's `user` beside it.
+ * A request's author is stored together with the system user. This splits it into the two fields that answers
+ * have: `actor`, with only the fields that client programs know, and `user`.
  */
 export function whoAsked(asked: RequestActor): AskedBy;
 export function whoAsked(asked: RequestActor | null): AskedBy | { actor: null; user: null };
@@ -29,9 +30,10 @@ export function recordAudit(
 
 // g[impl run.recorded]
 /**
- * The summary of an audit entry as a role may see it. For a `run`, the first line of the summary is the
- * command with its arguments. Any of those may be a secret, so only admins get that line. The further lines
- * describe the run and are shown to every role, but entries written by release 0.15.0 have none.
+ * Returns as much of an audit entry's summary as `role` may see. Only entries of `run` are restricted. Their
+ * first line is the command with its arguments, which may contain a secret, so only admins get that line. The
+ * other lines describe the run, and every role gets them. Entries from release 0.15.0 have only the first
+ * line.
  */
 export function auditSummaryFor(role: OperatorRole, { method, summary }: AuditEntry): string {
   if (method !== 'run') return summary;

@@ -1,9 +1,9 @@
-/** Bounds how often something happens in a minute. */
+/** A rate limiter that counts each peer's actions per minute. */
 
 // g[impl enrolment.passed-bounds]
 /**
- * Allows each peer `perMinuteMax` actions in a minute. They are counted by fingerprint, so a new link gives a
- * peer no new allowance.
+ * Allows each peer `perMinuteMax` actions in a minute. Actions are counted by the peer's fingerprint, so a
+ * peer cannot reset its count by reconnecting.
  */
 export function allowanceOf(elapsedMs: () => number, perMinuteMax: number) {
   const counts = new Map<string, number>();

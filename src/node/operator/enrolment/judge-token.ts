@@ -1,4 +1,7 @@
-/** Decides whether a token is valid, and for which machines. Pure functions of what is stored. */
+/**
+ * Pure functions that decide from the stored data whether an enrolment token is valid, and for which
+ * machines.
+ */
 import type { StoredEnrolment, StoredToken } from '../../ports/enrolment-store.ts';
 import { parseTimestamp } from '../../protocol/index.ts';
 import type { Refusal } from '../../protocol/types.ts';
@@ -20,29 +23,30 @@ export function stateOfToken({ token, enrolments }: TokenUse, now: number): Toke
 
 // g[impl enrolment.gate]
 /**
- * Whether this token is a reason to accept connections from unknown keys. A valid token is, so that machines
- * can enrol. So is one that recently expired or was used up, so that machines can be told why they cannot
- * enrol.
+ * Whether the leader should accept connections from unknown keys because of this token. True for a valid
+ * token, so that machines can enrol. Also true for a token that recently expired or was used up, so that
+ * machines can be told why they cannot enrol.
  */
 export function opensGate(use: TokenUse, now: number): boolean {
   const state = stateOfToken(use, now);
   if (state === 'valid' || state === 'withdrawn') return state === 'valid';
   const { token, enrolments } = use;
   const endedAt = enrolments.length >= token.usesMax ? enrolments.at(-1)?.at : token.expiresAt;
-  // Use the absolute difference, because an end time far in the future means that the clock was set back. The
-  // token must not let unknown keys connect for all that time.
+  // Use the absolute difference. If the token seems to have ended far in the future, the clock was set back.
+  // The token must not keep letting unknown keys in for all that extra time.
   return Math.abs(now - (parseTimestamp(endedAt ?? '') ?? 0)) < enrolmentLimits.explainMs;
 }
 
 // g[impl enrolment.end] g[impl enrolment.once]
 /**
- * The reason for refusing this machine, or null if it may enrol. A machine may already have been counted as
- * one of the token's uses without becoming a member. It may try again even if the token is now used up.
+ * Returns the reason for refusing this machine, or null if it may enrol. An earlier attempt may have counted
+ * as one of the token's uses without making the machine a member. Such a machine may try again even if the
+ * token is now used up.
  */
 export function refusalOfToken(use: TokenUse, fingerprint: string, now: number): Refusal | null {
   const earlier = use.enrolments.find((enrolment) => enrolment.fingerprint === fingerprint);
-  // A machine that once enrolled must have been revoked, because a current member never gets as far as this
-  // check.
+  // This machine has already become a member with this token. Current members never get as far as this check,
+  // so it must have been revoked since.
   if (earlier !== undefined && earlier.label !== null) return refuseRevoked;
   const state = stateOfToken(use, now);
   if (state === 'valid' || (state === 'used-up' && earlier !== undefined)) return null;
@@ -64,8 +68,8 @@ const advice =
   'run `seedling-ctl token create` on the leader for another one, or invite this machine there: `seedling-ctl token refused` lists it';
 
 /**
- * Builds the refusal of a token. Its code `unauthorized` tells the machine that only an operator can change
- * the answer.
+ * Builds the refusal for a machine whose token is not accepted. The code `unauthorized` tells the machine
+ * that it stays refused until an operator acts.
  */
 export function refuseToken(why: string): Refusal {
   return { code: 'unauthorized', message: `${why}; ${advice}` };
@@ -79,8 +83,8 @@ export const refuseRevoked: Refusal = {
 };
 
 /**
- * Builds the refusal of a machine that has the key of another one. `label` is the other machine's label, if
- * that machine is already a member.
+ * Builds the refusal for a clone, which is a machine with the same key as another machine. `label` is the
+ * other machine's label, if that machine is already a member.
  */
 export function refuseCopy(label: string | undefined): Refusal {
   const other = label === undefined ? 'another machine that enrols' : `the member ${label}`;

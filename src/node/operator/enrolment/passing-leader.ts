@@ -1,7 +1,7 @@
 /**
- * The leader's side of enrolments that are relayed by members. The leader sends its linked members an offer,
- * which says for how much longer any token is valid, so that they know when to relay requests. It also
- * answers the encrypted requests that they relay.
+ * The leader's side of enrolments that are relayed by members. The leader sends its linked members an `offer`
+ * message, which says for how much longer it has a valid token. The members relay requests during that time.
+ * The leader then decrypts and answers the relayed requests.
  */
 import type { EnrolmentLines, EnrolmentPeer } from '../../ports/enrolment-lines.ts';
 import type { Signer } from '../../ports/signer.ts';
@@ -31,7 +31,10 @@ interface LeaderOptions extends Passing {
   reportFault(method: string, error: unknown): void;
 }
 
-/** An invite is cut to this many addresses, because the answer has to fit into a short line. */
+/**
+ * An invite in a relayed answer is cut to this many addresses, because the answer must fit into one short
+ * message to the relaying member.
+ */
 const invitersMax = 6;
 const namesMax = 2;
 const refusalCharactersMax = 600;
@@ -41,7 +44,7 @@ export function takePassedEnrolments(options: LeaderOptions) {
   const { lines, signer, service, reportFault } = options;
   const allowance = allowanceOf(options.elapsedMs, enrolmentLimits.passedPerMinuteMax);
   const knocks = allowanceOf(options.elapsedMs, enrolmentLimits.knocksPerMinuteMax);
-  /** The remaining validity of the tokens that was last announced to the members, in milliseconds. */
+  /** The remaining token lifetime, in milliseconds, that the leader last announced to its members. */
   let offeredMs = 0;
   let hasTokens = service.hasTokens;
 
@@ -57,15 +60,15 @@ export function takePassedEnrolments(options: LeaderOptions) {
     for (const peer of members) peer.send({ type: 'enrolment', step: 'offer', valid_ms });
   }
   /**
-   * Tells every linked member for how much longer any token is valid, and so for how long to relay enrolment
-   * requests.
+   * Tells every linked member for how much longer the leader has a valid token. The members relay enrolment
+   * requests for that long.
    */
   function offer(): void {
     hasTokens = service.hasTokens;
     offeredMs = 0;
     offerTo(lines.peers());
   }
-  /** Tells the members if the last valid token was used up. */
+  /** If the last valid token has just been used up, tells the members that no token is valid any more. */
   function withdrawSpentOffer(): void {
     if (offeredMs > 0 && service.validMs() === 0) offer();
   }
@@ -85,8 +88,8 @@ export function takePassedEnrolments(options: LeaderOptions) {
     if (outcome.ok) withdrawSpentOffer();
   }
   /**
-   * Runs `work` after the actors' current step. The listeners below are called during a step, and the
-   * enrolment service can use the actors only once that step has ended.
+   * Runs `work` once the actors have finished handling their current event. The listeners below are called in
+   * the middle of that, when the enrolment service cannot use the actors yet.
    */
   function afterStep(work: () => void | Promise<void>): void {
     Promise.resolve()

@@ -1,10 +1,10 @@
 /**
- * The machines that asked the leader to enrol and were refused, so that an operator can invite one that
- * nobody can log in to.
+ * Lists the machines that asked the leader to enrol and were refused. An operator can invite a machine from
+ * this list without having to log in to it.
  *
  * Anybody who reaches the port can flood the list by using a new key for each request. So machines that
- * showed a token of this leader are kept in a separate list, from which strangers cannot push them out. The
- * lists are only in memory, because a refused machine tries to enrol again within minutes.
+ * presented a token of this leader are kept in a separate list, from which strangers cannot push them out.
+ * The lists are only in memory, because a refused machine tries to enrol again within minutes.
  */
 import { formatTimestamp } from '../../protocol/index.ts';
 import type { RefusedMachine } from '../results.ts';
@@ -17,8 +17,8 @@ type Entry = { readonly machine: Asking; readonly key: string | undefined; reado
 export class RefusedMachines {
   readonly #clock: { now(): number; elapsedMs(): number };
   /**
-   * The refused machines that showed a token, and those that did not. Each map is keyed by fingerprint and
-   * ordered by the last request, with times from `elapsedMs`.
+   * `#withToken` has the refused machines that presented a token, and `#strangers` has all others. Each map
+   * is keyed by fingerprint and ordered by the last request, with times from `elapsedMs`.
    */
   readonly #withToken = new Map<string, Entry>();
   readonly #strangers = new Map<string, Entry>();
@@ -29,8 +29,8 @@ export class RefusedMachines {
 
   note(asking: Asking, key = this.keyOf(asking.fingerprint)): void {
     const { fingerprint } = asking;
-    // A machine that is refused at the handshake (`gate-shut`) cannot show its token. If it showed one in an
-    // earlier request, keep that entry, because it tells the operator more.
+    // A machine that is refused at the handshake (`gate-shut`) has no chance to present its token. If it
+    // presented a token in an earlier request, keep the earlier entry, because that tells the operator more.
     const shown = asking.cause === 'gate-shut' ? this.#withToken.get(fingerprint)?.machine : undefined;
     const machine = shown ?? asking;
     const [list, most] =
@@ -49,7 +49,8 @@ export class RefusedMachines {
   }
 
   /**
-   * Lists the refused machines. Those with a token come first, and within each kind the latest comes first.
+   * Lists the refused machines: first those that presented a token, then the others. Each part is sorted
+   * newest first.
    */
   list(): readonly RefusedMachine[] {
     const [nowMs, elapsedMs] = [this.#clock.now(), this.#clock.elapsedMs()];

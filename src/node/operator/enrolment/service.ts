@@ -1,6 +1,6 @@
 /**
- * The leader's side of enrolment: makes tokens, keeps their hashes, and publishes the machines that come with
- * one as members, several in one payload.
+ * The leader's side of enrolment. It creates tokens, stores their hashes, and adds each machine that presents
+ * a valid token to the grove. Machines that arrive together are added in one version.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -56,7 +56,10 @@ export interface EnrolmentControl {
     readonly Pick<PeerStatus, 'fingerprint' | 'connected' | 'reached_at' | 'given_at'>[],
     Refusal
   >;
-  /** The version in force. Only the list of refused machines and tokens with groups need it. */
+  /**
+   * Returns the version in force. It is needed only to list refused machines, and for tokens that put new
+   * members into groups.
+   */
   version(): Result<Payload, Refusal>;
 }
 
@@ -64,8 +67,8 @@ export interface EnrolmentServiceOptions {
   readonly store: EnrolmentStore;
   readonly control: EnrolmentControl;
   /**
-   * Calls `done` once, when the change is published or refused. It takes a callback instead of returning a
-   * promise, because the simulation runs without the event loop.
+   * Publishes the change, and calls `done` once when it is published or refused. It takes a callback instead
+   * of returning a promise, because the simulation runs without the event loop.
    */
   publish(
     change: Change & { readonly kind: 'enrol' },
@@ -75,11 +78,11 @@ export interface EnrolmentServiceOptions {
   readonly timers: Timers;
   /** Wall-clock time in milliseconds. */
   now(): number;
-  /** Milliseconds of a monotonic clock that goes on while the machine sleeps. Default: `now`. */
+  /** Milliseconds of a monotonic clock that keeps running while the machine is suspended. Default: `now`. */
   readonly elapsedMs?: (() => number) | undefined;
   /** Called when the store fails outside a request. */
   readonly failed?: (error: unknown) => void;
-  /** The source of the 32 random bytes of a secret. The default is the system's. */
+  /** Generates the 32 random bytes of a token's secret. The default is the system's random generator. */
   readonly randomBytes?: (length: number) => Uint8Array;
   /** Whether the grove removed this member. */
   wasRevoked(fingerprint: string): boolean;
@@ -106,7 +109,7 @@ type TokenResult = { readonly token: StoredToken } | { readonly reason: Refusal 
 export interface EnrollingMachine {
   /** The machine's fingerprint, as the handshake proved it. */
   readonly fingerprint: string;
-  /** The public key that has this fingerprint. */
+  /** The machine's public key, from which `fingerprint` is derived. */
   readonly key?: string | undefined;
   readonly host: string;
   /**
@@ -142,8 +145,8 @@ export class EnrolmentService {
 
   // g[impl enrolment.gate]
   /**
-   * Whether this key may connect to enrol. A member always may, because it repeats its request if the answer
-   * to the first one was lost.
+   * Whether this key may connect in order to enrol. A member's key is always allowed, because a new member
+   * repeats its request if the first answer was lost.
    */
   admits(fingerprint: string): boolean {
     const nowMs = this.#options.now();
@@ -155,15 +158,15 @@ export class EnrolmentService {
   }
 
   /**
-   * Adds a machine to the list of refused machines, after this node or a relaying member turned its key away
-   * at the handshake.
+   * Adds a machine to the list of refused machines. Call this when the machine was turned away at the
+   * handshake, by this node or by a relaying member.
    */
   knocked(fingerprint: string, from: string | null): void {
     const cause = this.#options.wasRevoked(fingerprint) ? 'revoked' : 'gate-shut';
     this.#refused.note({ fingerprint, cause, token: null, groups: [], host: null, from });
   }
 
-  /** Describes the origin of a request that this member passed on, for `RefusedMachine.from`. */
+  /** Builds the text for `RefusedMachine.from` when `member` relayed the request, such as "through hub-1". */
   through(member: string): string {
     return `through ${this.#labelOf(member) ?? shortFingerprint(member)}`;
   }
@@ -179,20 +182,23 @@ export class EnrolmentService {
     return asked.filter(({ fingerprint }) => !members.has(fingerprint));
   }
 
-  /** The public key of a refused machine, if it got as far as a request. */
+  /**
+   * Returns the public key of a refused machine. The key is unknown if the machine was turned away before it
+   * could send a request.
+   */
   keyOfRefused(fingerprint: string): string | undefined {
     return this.#refused.keyOf(fingerprint);
   }
 
   /**
-   * Whether the store holds any token, also one that ended. Without tokens the node does not offer the
-   * protocol.
+   * Whether the store holds any token, even one that is no longer valid. A node without tokens does not offer
+   * the enrolment protocol.
    */
   get hasTokens(): boolean {
     return this.#options.store.tokens().length > 0;
   }
 
-  /** The longest time for which any token is still valid, or 0 if none is valid. */
+  /** Returns how long it is until the last valid token expires, or 0 if no token is valid. */
   validMs(): number {
     const nowMs = this.#options.now();
     const valid = this.#ends.tokens().filter((token) => stateOfToken(this.#useOf(token), nowMs) === 'valid');
@@ -273,8 +279,8 @@ export class EnrolmentService {
   }
 
   /**
-   * The groups that get members through tokens. A token counts if it is valid, or if it has been used and no
-   * operator has withdrawn it.
+   * Lists the groups into which tokens put new members. Valid tokens count. So do tokens that are no longer
+   * valid but have been used, unless an operator has withdrawn them.
    */
   filledGroups(): readonly string[] {
     const filling = this.list().filter(
@@ -290,8 +296,9 @@ export class EnrolmentService {
   }
 
   /**
-   * Makes the machine with this proved key a member if the secret is that of a valid token. A machine that is
-   * already a member gets its invite again, whichever secret it sends. Throws when the store fails.
+   * Makes the machine a member if `secret` belongs to a valid token. The machine must already have proved
+   * that it owns its key. A machine that is already a member gets its invite again, whichever secret it
+   * sends. Throws when the store fails.
    */
   enrol(secret: string, machine: EnrollingMachine, answer: Applicant['answer']): void {
     const { store, now } = this.#options;
@@ -308,9 +315,9 @@ export class EnrolmentService {
   }
 
   /**
-   * Judges a request. Returns the token that admits the machine, a refusal, or the `label` of the member that
-   * already has its key. Unless the machine is refused, its id is stored, so that a clone with the same key
-   * can be recognised later.
+   * Decides on an enrolment request. Returns the token that admits the machine, or a refusal. If the
+   * machine's key already belongs to a member, returns that member's `label` instead. Unless the machine is
+   * refused, its id is stored, so that a clone with the same key can be recognised later.
    */
   #judge(hash: string, machine: EnrollingMachine): TokenResult | { readonly label: string } {
     const { fingerprint, machineId } = machine;
@@ -325,8 +332,8 @@ export class EnrolmentService {
   }
 
   /**
-   * Finds the token that admits a machine that is not a member. A refused machine is noted in the list for
-   * operators.
+   * For a machine that is not a member yet, finds the token that admits it. If the machine is refused, adds
+   * it to the list of refused machines that operators can see.
    */
   #judgeToken(
     hash: string,
@@ -393,9 +400,9 @@ export class EnrolmentService {
     const actor = { kind: 'token', id, display: `enrolment token ${id}` };
     const change = { kind: 'enrol' as const, newcomers, ...(message === null ? {} : { message }) };
     this.#options.publish(change, actor, (outcome) => {
-      // A change that was published just before this one may have made the token's groups conflict, so that
-      // no machine was added. In that case, publish again with the groups that still fit. This ends, because
-      // each attempt has fewer groups.
+      // Another change may have been published just before this one, after which a new member cannot join all
+      // of the token's groups. Then no machine was added, so publish again with only the groups that can
+      // still be joined. The retries come to an end, because each attempt has fewer groups.
       const fitting = this.#groupsFor(token);
       const isLeftOut = () => applicants.every(({ fingerprint }) => this.#labelOf(fingerprint) === undefined);
       if (outcome.ok && fitting.joined.length < joined.length && isLeftOut())
@@ -409,8 +416,8 @@ export class EnrolmentService {
 
   // g[impl capacity.token]
   /**
-   * If the grove had no room for the machines, adds them to the list of refused machines. Otherwise no
-   * operator would learn of it, because only the machines get the answer.
+   * If the publish failed because the grove is full, adds the machines to the list of refused machines.
+   * Otherwise no operator would learn of the failure, because only the machines get the answer.
    */
   #noteUnfitting(
     { hash, groups = [] }: StoredToken,
@@ -432,8 +439,8 @@ export class EnrolmentService {
   }
 
   /**
-   * Stores who was admitted, and answers each applicant. Never throws, because a failure of the store becomes
-   * the applicant's answer.
+   * Records which machines were admitted, and answers each waiting machine. Never throws: if the store fails,
+   * the machine gets that failure as its answer.
    */
   #answer(
     hash: string,
@@ -502,8 +509,8 @@ export class EnrolmentService {
 
 // g[impl enrolment.reachable]
 /**
- * The fingerprints of the nodes whose addresses go into a token: the leader, and the first few members of the
- * invite that can be dialled.
+ * Chooses the nodes whose addresses go into a token, and returns their fingerprints. These are the leader,
+ * and the first few members in the invite that can be dialled.
  */
 function askedWithToken({ inviters, leader_fp }: Invite, control: EnrolmentControl): readonly string[] {
   const peers = control.peers();
@@ -518,8 +525,8 @@ function rethrow(error: unknown): never {
 
 // g[impl enrolment.guarded]
 /**
- * The answer for an enrolling machine when a guard refuses the publish. The guard's own message advises
- * `--accept`, which is of no use on that machine.
+ * The answer for an enrolling machine when a guard keeps the leader from adding it. The guard's own message
+ * advises `--accept`, which is of no use on the enrolling machine.
  */
 const leaderRefusesChanges = refuse(
   'requirements_invalid',
@@ -560,14 +567,14 @@ function viewOf(use: TokenUse, now: number): ListedToken {
 export interface TokenGroups {
   readonly joined: readonly string[];
   readonly leftOut: readonly string[];
-  /** The message for the history that says why groups were left out, or null if none was. */
+  /** A message for the history that says why groups were left out. Null if no group was left out. */
   readonly message: string | null;
 }
 
 /**
- * Which of a token's groups a new machine joins. The groups may have changed since the token was made. Takes
- * the groups in the token's order, and leaves out each one that a new member cannot join together with the
- * earlier ones.
+ * Decides which of a token's groups a new machine joins. The groups may have changed since the token was
+ * created, so that a member can no longer join all of them. They are tried in the token's order, and a group
+ * is left out if it cannot be joined together with those chosen so far.
  */
 function fitGroups(payload: Payload, groups: readonly string[]): TokenGroups {
   const joined: string[] = [];

@@ -4,8 +4,9 @@
  * A token that was created since the node started expires when its duration has passed on the monotonic
  * clock. If the wall clock jumps, the token's expiry date is adjusted to match.
  *
- * For a token from before the start, only the wall clock can tell how long the node was off. Such a token
- * expires at its expiry date or when its stored remaining time has passed, whichever comes first.
+ * For a token that was created before the node started, the monotonic clock is not enough, because only the
+ * wall clock can tell how long the node was off. Such a token expires at its expiry date or when its stored
+ * remaining time has passed, whichever comes first.
  */
 import type { EnrolmentStore, StoredToken } from '../../ports/enrolment-store.ts';
 import { formatTimestamp, parseTimestamp } from '../../protocol/index.ts';
@@ -18,20 +19,23 @@ export interface TokenEndsOptions {
   now(): number;
   /** Milliseconds of a monotonic clock. */
   elapsedMs(): number;
-  /** Called when storing the tokens' remaining times fails, in a timer or while the node stops. */
+  /**
+   * Called if the tokens' remaining times cannot be stored in the background, either from a timer or while
+   * the node stops.
+   */
   failed(error: unknown): void;
 }
 
 interface Deadline {
-  /** When the token ends, by the clock `elapsedMs`. */
+  /** The reading of the monotonic clock `elapsedMs` at which the token expires. */
   readonly atMs: number;
   readonly isOfThisRun: boolean;
 }
 
 const lookEveryMs = 60_000;
 /**
- * How often a token's remaining time is stored. The interval is long, to spare the disk. If the node crashes
- * and restarts with a wrong clock, a token can stay valid for this much too long.
+ * How often a token's remaining time is stored. The interval is long, to avoid wear on the disk. If the node
+ * crashes and restarts with a wrong clock, a token can stay valid for up to one interval too long.
  */
 const noteEveryMs = 10 * 60_000;
 /**
@@ -54,8 +58,8 @@ export class TokenEnds {
   add(token: Omit<StoredToken, 'withdrawnAt'>): void {
     const { store, now, elapsedMs } = this.#options;
     const leftMs = Math.max(1, Math.ceil((parseTimestamp(token.expiresAt) ?? 0) - now()));
-    // Bring the stored expiry dates up to date first, because a store that is full uses them to choose which
-    // tokens to delete.
+    // Bring the stored expiry dates up to date first. When the store has too many tokens, it uses those dates
+    // to choose which ones to delete.
     this.tokens();
     store.addToken({ ...token, leftMs });
     this.#deadlines.set(token.hash, { atMs: elapsedMs() + leftMs, isOfThisRun: true });
@@ -63,8 +67,8 @@ export class TokenEnds {
   }
 
   /**
-   * Lists all tokens with their current remaining time and expiry date, allowing for jumps of the wall clock.
-   * If a token has expired, that is stored before the token is returned.
+   * Lists all tokens with their current remaining time and expiry date, corrected for jumps of the wall
+   * clock. If a token has just expired, its expiry is written to the store before this returns.
    */
   tokens(): readonly StoredToken[] {
     return this.#settle(noteEveryMs);

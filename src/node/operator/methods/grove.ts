@@ -1,4 +1,4 @@
-/** The methods `/grove/…` that found and leave a grove, and report its state. */
+/** The methods `/grove/…` with which a node creates or leaves a grove, and reports the grove's state. */
 
 import * as z from 'zod';
 import { fingerprintProblem, plainFingerprint } from '../../../support/text/index.ts';
@@ -46,7 +46,7 @@ export const groveMethods = {
       value: call.node.status(),
     }),
   }),
-  /** A version as it was signed. Default: the one in force. */
+  /** A version with its signature. Default: the one in force. */
   '/grove/payload': method({
     role: 'read',
     params: () => z.strictObject({ seq: seqSchema.optional(), hash: hashSchema.optional() }),
@@ -54,7 +54,7 @@ export const groveMethods = {
     run: (call, { seq, hash }) => signedPayloadOf(call.node, hash ?? seq),
   }),
   // i[impl grove.withdraw]
-  /** Withdraws a change or a join that still waits. */
+  /** Withdraws a pending change or join. */
   '/grove/withdraw': method({
     role: 'publish',
     storesNothing: true,
@@ -62,7 +62,7 @@ export const groveMethods = {
     result: result<{ readonly withdrawn: boolean }>(),
     run: (call, { request_id }) => execute(call, { type: 'withdraw', requestId: request_id }, ['withdrawn']),
   }),
-  /** Accepts a version that waits because it is far ahead. */
+  /** Applies a version that was held back for being too far ahead. */
   '/grove/accept-jump': method({
     role: 'admin',
     params: () => z.strictObject({ seq: seqSchema }),
@@ -78,7 +78,7 @@ export const groveMethods = {
       return current.ok ? { ok: true, value: roomUseOf(current.value) } : current;
     },
   }),
-  /** Raises or lowers the limit on the size of a version, in a new version. */
+  /** Publishes a new limit on the size of a version. */
   '/grove/capacity/set': method({
     role: 'admin',
     params: () =>
@@ -106,9 +106,9 @@ export const groveMethods = {
 
 // g[impl dial.told]
 /**
- * Finds the member for which the operator gives an address. A follower without a link to the leader also
- * accepts an unknown fingerprint. It may have missed versions, and the fingerprint may belong to a hub that
- * was added in one of them.
+ * Finds the member whose address the operator wants to add. A follower that has no link to the leader also
+ * accepts a fingerprint that it does not know. Such a follower may have missed the version that added a new
+ * hub with that fingerprint.
  */
 function findPeer({ node }: MethodCall, name: string): Result<{ readonly fingerprint: string }, Refusal> {
   const member = findMember(node, name);

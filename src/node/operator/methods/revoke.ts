@@ -1,4 +1,7 @@
-/** `/grove/revoke`: removes members, and says what the removal drops and what it does not end. */
+/**
+ * The method `/grove/revoke`, which removes members. Its answer says which values and groups the members
+ * lose, and whether their keys can still take over the grove.
+ */
 
 import * as z from 'zod';
 import { type Named, nameFinder } from '../../../support/text/index.ts';
@@ -50,15 +53,16 @@ export const revokeMethods = {
       const keys = found.value;
       const { leader_fp, seq, members } = current.value;
       const stranding = refuseStrandingAll(call.node, keys);
-      // With `recovery`, the removal also uses the recovery key to end all earlier rights to lead. Do that
-      // only on the leader, because on another node it would take over the grove. There the removal is
-      // refused with the leader's name.
+      // If the request has `recovery`, the recovery key is also used to end all earlier rights to lead. Do
+      // that only on the leader, because on any other node the recovery would make that node the leader. On
+      // such a node the revocation is refused further down, with a message that names the leader.
       const mayRecover =
         leader_fp === call.node.ownFingerprint && keys.every(({ fingerprint }) => fingerprint !== leader_fp);
       let { expect_seq } = options;
       let answer: Revoked = { seq, members_count: members.length };
-      // Publish the recovery before the removal. If the recovery key is wrong, nothing has changed yet. If it
-      // is right, there is no moment at which a removed key can still lead.
+      // Publish the recovery before the removal. That way a wrong recovery key stops the request before
+      // anything has changed. And with the right key, there is no moment at which a removed member can still
+      // take over.
       if (recovery !== undefined && mayRecover) {
         const recovered = await change(call, { kind: 'take-over', recovery }, options, numbered, stranding);
         if (!recovered.ok) return recovered;
@@ -111,7 +115,9 @@ type Found = ReturnType<typeof findMember>;
 
 type Key = Named & { readonly isMember: boolean };
 
-/** Finds the keys that the names mean, without duplicates. One unknown name refuses the whole request. */
+/**
+ * Resolves the given names to keys, without duplicates. If any name is unknown, the whole request is refused.
+ */
 function findKeys(
   call: MethodCall,
   current: Payload,
@@ -130,7 +136,10 @@ function findKeys(
   return { ok: true, value: [...keys.values()] };
 }
 
-/** Finds a key that was removed earlier and can still lead. Returns `otherwise` if there is none. */
+/**
+ * Finds a former member by name, among those whose keys can still take over the grove. Returns `otherwise` if
+ * there is none.
+ */
 function findRemovedKey({ node }: MethodCall, name: string, otherwise: Found): Found {
   if (!otherwise.ok && otherwise.reason.code !== 'not_found') return otherwise;
   const removed = leadingKeys(node)
@@ -177,7 +186,9 @@ function describeRevoked(
   });
 }
 
-/** How many revoked members get a note of their own. */
+/**
+ * The answer has a note about each revoked member's dropped values and groups, for at most this many members.
+ */
 const notesMax = 10;
 
 function droppedNotes(revoked: readonly RevokedMember[], seq: number): readonly string[] {

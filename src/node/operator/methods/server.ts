@@ -1,4 +1,4 @@
-/** `/server/…` and `/events/subscribe`: the node itself. */
+/** The methods `/server/…` and `/events/subscribe`, which concern the node itself rather than its grove. */
 
 import * as z from 'zod';
 import { refusalOf, refuse } from '../../protocol/index.ts';
@@ -12,14 +12,14 @@ import { auditSummaryFor, recordAudit, whoAsked } from '../who-asked.ts';
 
 export const serverMethods = {
   // i[impl server.ping]
-  /** Answers at once. */
+  /** Checks that the node answers. */
   '/server/ping': method({
     role: 'read',
     result: result<Empty>(),
     run: () => ({ ok: true, value: {} }),
   }),
   // i[impl server.status]
-  /** The program, its addresses, and the state of its grove. */
+  /** The node's release, its addresses, and its grove's state. */
   '/server/status': method({
     role: 'read',
     result: result<ServerStatus>(),
@@ -48,10 +48,7 @@ export const serverMethods = {
       return { ok: true, value: { ...whoAsked(actor), role, methods: allowed.map(([name]) => name) } };
     },
   }),
-  /**
-   * Opens a bidirectional stream with the feed of one page, one JSON object a line. `seedling-ctl page` uses
-   * it.
-   */
+  /** Opens a bidirectional stream of live updates for `seedling-ctl page`, one JSON object per line. */
   '/server/feed': method({
     role: 'read',
     result: result<Empty>(),
@@ -62,7 +59,7 @@ export const serverMethods = {
     },
   }),
   // i[impl server.audit]
-  /** Who asked for which change, newest first. For the next page, give the last line's `id` as `before`. */
+  /** The audit log, newest first. For the next page, give the last line's `id` as `before`. */
   '/server/audit': method({
     role: 'read',
     params: () =>

@@ -1,4 +1,4 @@
-/** `/grove/take-over` and related methods, which give a grove a new leader when its own is lost. */
+/** `/grove/take-over` and related methods, which give a grove a new leader after its leader was lost. */
 
 import * as z from 'zod';
 import {
@@ -28,7 +28,10 @@ import type { Changed, Dismissed, FoundedAgain, Recovered, TakenOver } from '../
 import { hashSchema } from '../schemas.ts';
 import { recordAudit } from '../who-asked.ts';
 
-/** How many versions an answer lists for review. `grove history` has the earlier ones. */
+/**
+ * After a recovery or `found-again`, the answer lists this many recent versions for the operator to review.
+ * `grove history` shows the earlier ones.
+ */
 const unreviewedMax = 10;
 
 // i[impl grove.succession]
@@ -54,9 +57,9 @@ export const successionMethods = {
         ...(althoughRemoved === true ? { althoughRemoved } : {}),
       };
       const before = wantedVersion(call.node);
-      // The guard `holding` refuses changes while a leader waits to hear from its members. A takeover always
-      // lifts it, because the other members may be unreachable. The supervisor still listens to the members
-      // that it can reach.
+      // Normally the guard `holding` refuses changes while a leader waits to hear from its members. A
+      // takeover always lifts that guard, because the other members may be unreachable. The supervisor still
+      // listens to those members that it can reach.
       const accept = [...(options.accept ?? []), 'holding'];
       const outcome = await change(call, wanted, { ...options, accept }, membershipFields);
       if (!outcome.ok || !before.ok) return outcome;
@@ -68,7 +71,7 @@ export const successionMethods = {
       return { ok: true, value: { ...outcome.value, ...summary, ...(notes.length > 0 && { notes }) } };
     },
   }),
-  /** Names the public half of the grove's recovery key. */
+  /** Publishes the public half of the grove's recovery key. */
   '/grove/recovery-key/create': method({
     role: 'admin',
     params: () => z.strictObject({ recovery_key: recoveryKeySchema, ...changeOptions }),
@@ -90,7 +93,7 @@ export const successionMethods = {
       return { ok: true, value: { seed } };
     },
   }),
-  /** Deletes the recovery key from the data directory. Its seed proves that the caller has a copy. */
+  /** Deletes the recovery key from the data directory. `seed` proves that the caller has a copy. */
   '/grove/recovery-key/forget': method({
     role: 'admin',
     params: () => z.strictObject({ seed: z.string().max(64) }),
@@ -112,8 +115,8 @@ export const successionMethods = {
   }),
   // g[impl terms.key-place]
   /**
-   * Says that the caller has the recovery key with this public half, which ends the problem
-   * `recovery-key-on-node` of a later leader.
+   * Confirms that the caller has this recovery key. That ends the problem `recovery-key-on-node` on a later
+   * leader.
    */
   '/grove/recovery-key/confirm': method({
     role: 'admin',
@@ -134,7 +137,7 @@ export const successionMethods = {
       return { ok: true, value: { seq: current.value.seq } };
     },
   }),
-  /** Founds a new grove with the members and params of one that nobody can lead. */
+  /** Founds a new grove with the members and params of a grove that nobody can lead. */
   '/grove/found-again': method({
     role: 'admin',
     params: () =>
@@ -160,7 +163,7 @@ export const successionMethods = {
       return { ok: true, value: { grove_id, seq, members_count, invite: text, secrets_to_set, ...summary } };
     },
   }),
-  /** Accepts that a lost version's changes stay undone, or what a healed member has lost. */
+  /** Dismisses the problem about a version's lost changes, or about a healed member's lost data. */
   '/grove/undone/dismiss': method({
     role: 'admin',
     params: () => z.strictObject({ hash: hashSchema }),
@@ -179,8 +182,8 @@ export const successionMethods = {
 };
 
 /**
- * Describes the recovery that was published as version `seq`: the version that it builds on, and what it
- * dropped. `before` is the payload that it replaced.
+ * Describes the recovery that was published as version `seq`: which version it builds on, and what it
+ * dropped. `before` is the payload that was in force before the recovery.
  */
 async function describeRecovery(
   call: MethodCall,

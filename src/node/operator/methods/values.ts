@@ -1,4 +1,6 @@
-/** Reads the groups and the values of all levels. */
+/**
+ * The methods that read the grove's groups, and the values that are set on the grove, a group or a member.
+ */
 
 import * as z from 'zod';
 import { exportSettings } from '../../../settings/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Works out which members get a value that is set on the grove or a group, and which do not, because a value
- * on a more specific level overrides it. Pure functions.
+ * A value that is set on the grove or a group does not reach members that have a value on a more specific
+ * level. These pure functions work out which members get the value, and which keep their own.
  */
 
 import { naturalOrder } from '../../../support/text/index.ts';
@@ -8,20 +8,24 @@ import { ctlStep, isFingerprint, isSealed } from '../../protocol/index.ts';
 import type { Payload, Place, Value } from '../../protocol/types.ts';
 import { namedMember } from './views.ts';
 
-/** The part of a version that says who gets which value. */
+/** The fields of a version that determine which member gets which value. */
 export type Assignments = Pick<Payload, 'members' | 'groups' | 'values'>;
 
 const notesMax = 10;
 
-/** The fingerprints of the members that get a value set at `on`, which is undefined for the grove. */
+/**
+ * Suppose that the param `name` is set on the level `on`. Returns the fingerprints of the members that get
+ * that value. For the grove's level, `on` is undefined.
+ */
 export function membersGetting(grove: Assignments, name: string, on: string | undefined): readonly string[] {
   const keeping = new Set(narrowerValues(grove, name, on).flatMap((value) => membersOf(grove, value.on)));
   return membersOf(grove, on).filter((fp) => !keeping.has(fp));
 }
 
 /**
- * Returns a note for each member or group whose own value overrides the one set at `on`. An empty value of an
- * app only exempts members from that app. It is not a release that they keep, so it gets no note.
+ * Returns a note for each member or group whose own value overrides the value on the level `on`. There is no
+ * note for an app's empty value, because that only exempts members from the app, and does not keep them on
+ * another release.
  */
 export function keptValueNotes(grove: Assignments, name: string, on: string | undefined): readonly string[] {
   const notes = narrowerValues(grove, name, on)

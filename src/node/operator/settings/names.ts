@@ -1,4 +1,7 @@
-/** Finds the members, groups and levels that an operator named in a request, which may name thousands. */
+/**
+ * Resolves the names of members, groups and levels in an operator's request. One request may contain
+ * thousands of names.
+ */
 
 import { didYouMean, foldCase, plainLabel } from '../../../support/text/index.ts';
 import { isFingerprint, memoized, printable, refuse } from '../../protocol/index.ts';
@@ -9,7 +12,7 @@ const nameCharactersMax = 64;
 
 export class Names {
   readonly #payload: Pick<Payload, 'members' | 'groups'>;
-  /** The spelling of each group, by its name in lower case. */
+  /** Maps each group's name in lower case to the spelling that the grove uses. */
   readonly #groups = new Map<string, string>();
 
   constructor(payload: Pick<Payload, 'members' | 'groups'>) {
@@ -17,7 +20,10 @@ export class Names {
     for (const { name } of payload.groups ?? []) this.#groups.set(foldCase(name), name);
   }
 
-  /** The name of a group that exists, or that `spellGroup` has seen. */
+  /**
+   * Finds a group regardless of case, and returns its exact name. A new group that was passed to `spellGroup`
+   * is found too.
+   */
   group(text: string): Result<string, Refusal> {
     const name = this.#groups.get(foldCase(text));
     if (name !== undefined) return { ok: true, value: name };
@@ -27,8 +33,8 @@ export class Names {
   }
 
   /**
-   * Returns the grove's spelling of a group that the request may create. A new group is spelled as it is
-   * first given.
+   * Returns the exact name of a group that may not exist yet. An existing group keeps the spelling that the
+   * grove uses. A new group gets the spelling with which the request first names it.
    */
   spellGroup(text: string): string {
     const name = this.#groups.get(foldCase(text)) ?? plainLabel(text);
@@ -61,8 +67,8 @@ export class Names {
   }
 
   /**
-   * Finds the level that a text names, as a group's name or a member's fingerprint in `on`. Without a text it
-   * is the grove's level, which has no `on`.
+   * Resolves a text to a level, and returns it in `on`, as a group's name or a member's fingerprint. If
+   * `text` is undefined, the level is the whole grove, and the result has no `on`.
    */
   level(text: string | undefined): Result<{ readonly on?: string }, Refusal> {
     if (text === undefined) return { ok: true, value: {} };
@@ -78,8 +84,8 @@ export class Names {
   }
 
   /**
-   * Each entry names a param, and in `on` the level on which it is set. Resolves each `on` to a group's name
-   * or a member's fingerprint.
+   * Resolves the levels in a list of params. In each entry, `on` names a level as the operator typed it, and
+   * is replaced by the group's exact name or the member's fingerprint.
    */
   places(
     given: readonly { readonly name: string; readonly on?: string | undefined }[],
@@ -94,9 +100,9 @@ export class Names {
   }
 
   /**
-   * Resolves the members and groups that were named for a trial to a sorted list of fingerprints. Here a
-   * label takes precedence over a fingerprint that begins with the same digits, because such clashes do occur
-   * among thousands of numbered sites.
+   * Resolves the members and groups that were named for a trial to a sorted list of fingerprints. A label
+   * such as `1042` may also be the beginning of another member's fingerprint, which does happen among
+   * thousands of numbered sites. Here the label takes precedence.
    */
   membersOfLevels(texts: readonly string[]): Result<readonly string[], Refusal> {
     const { labelled } = indexMembers(this.#payload.members);
@@ -112,9 +118,9 @@ export class Names {
 }
 
 /**
- * Indexes the members by name. `exact` has the fingerprints, and the labels that cannot be mistaken for one.
- * A label of hex digits may also be the beginning of a fingerprint, so it goes into `labelled` instead. A
- * label that several members share maps to null.
+ * Indexes the members by name. `exact` has the fingerprints, and the labels that cannot be mistaken for a
+ * fingerprint. A label that consists of hex digits could be the beginning of a fingerprint, so it goes into
+ * `labelled` instead. A label that several members share maps to null.
  */
 const indexMembers = memoized((members: Payload['members']) => {
   const exact = new Map<string, string | null>();

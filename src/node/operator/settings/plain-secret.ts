@@ -1,6 +1,6 @@
 /**
- * The guard against a password in plain text. Once it is published, no later version can take it out of the
- * members' histories.
+ * The guard that keeps an operator from publishing a password as a plain value by mistake. Once the password
+ * is published, it stays in the members' histories, and no later version can remove it.
  */
 
 import { isPrivateKey, secretByMistake } from '../../../support/text/index.ts';

@@ -1,4 +1,7 @@
-/** The answers about groups and levels, for the operator interface and for embedding programs. */
+/**
+ * The result types that describe groups and values. Both the operator interface and programs that embed a
+ * node use them.
+ */
 
 import type { Param } from '../../protocol/types.ts';
 
@@ -17,7 +20,7 @@ export interface ValueSource {
 }
 
 export interface SecretReaders {
-  /** Fingerprints of the members that can open a secret; absent for other params. */
+  /** Fingerprints of the members that can read a secret; absent for other params. */
   readonly readers?: readonly string[];
   /** For a secret: readable by every member, including members whose key the leader has not received yet. */
   readonly for_all?: boolean;
@@ -37,15 +40,15 @@ export interface ShownValue extends ValueSource, SecretReaders {
 
 /** A value of another member, or of a group. */
 export interface LevelParam extends ShownValue {
-  /** The version that last changed the value; null for a plain value that this node does not have itself. */
+  /** The version that last changed the value; null for a plain value that does not apply to this node. */
   readonly version_seq: number | null;
 }
 
 export interface ValueStatus extends ShownValue {
   readonly secret?: true;
-  /** Members that have this value. For `unset`: members of the trial that lack the value. */
+  /** How many members get this value. With `unset`: how many lose it in the trial. */
   readonly members_count: number;
-  /** The running trial takes the value of this level away. */
+  /** The running trial removes the value from this level. */
   readonly unset?: true;
 }
 

@@ -16,7 +16,7 @@ export interface GuardEntry {
   readonly button: string;
   /** The refusal's error code, which is `requirements_invalid` by default. */
   readonly error?: ErrorCode;
-  /** In a dry run this guard does not refuse the request, and is only mentioned in a note. */
+  /** If set, this guard does not refuse a dry run, and only adds a note to its answer. */
   readonly isNoteInPreview?: true;
 }
 
@@ -40,8 +40,8 @@ export const guardTable = {
       say`${failures}. ${remedy ?? 'Try it again with --try-on'}`,
     risk: 'members get it without a trial, and it may fail on all of them',
     button: 'Publish the failed value',
-    // This guard must not fail a dry run. A CI job first previews its params file without `--try-on`, and
-    // only then applies the file as a trial.
+    // This guard must not fail a dry run, because a CI job first previews its params file without `--try-on`.
+    // The job adds `--try-on` only when it really applies the file.
     isNoteInPreview: true,
   },
   'kept-data': {

@@ -1,11 +1,11 @@
 /**
  * Makes refusals from `guardTable`, and decides which of them block a request.
  *
- * An operator who lifts a guard must know every risk that the request then runs. So the code that checks a
- * request does not stop at the first guard: it collects the refusal of each, and `unacceptedGuards` drops the
- * accepted ones and joins the others into one refusal.
+ * Before an operator lifts a guard, they must know all risks of the request. So the code that checks a
+ * request does not stop at the first guard that objects, but collects the refusals of all guards.
+ * `unacceptedGuards` then drops the accepted ones, and joins the others into one refusal.
  *
- * What must always hold: `--accept CODE` lifts only the guard with that code.
+ * Invariant: `--accept CODE` lifts only the guard with that code.
  */
 
 import type { Json, JsonObject, Refusal } from '../types.ts';
@@ -13,7 +13,10 @@ import { type GuardCode, type GuardEntry, guardTable } from './guard-table.ts';
 import { type Refused, refuse } from './refusals.ts';
 import { type Action, joinWordings, say, type Wording } from './wording.ts';
 
-/** The guards that a request lifts. */
+/**
+ * The part of a request that lifts guards. `accept` has the guard codes that the operator gave with
+ * `--accept`.
+ */
 export interface Accepting {
   readonly accept?: readonly string[] | undefined;
 }
@@ -63,8 +66,8 @@ export function guarded<Code extends GuardCode>(
 // i[impl guards.listed] i[impl guards.accept]
 /**
  * Joins the guards that the request has not accepted into one refusal, with one line for each guard. Returns
- * null if the request has accepted all of them. If any of the refusals is not a guard, it cannot be lifted,
- * so that refusal is returned alone.
+ * null if the request has accepted all of them. If one of the objections is an ordinary refusal and not a
+ * guard, `--accept` cannot lift it, so only that refusal is returned.
  */
 export function unacceptedGuards(accepting: Accepting, objections: Objections): Refused | null {
   const refusals = objections.flatMap((objection) => objection?.reason ?? []);
@@ -84,32 +87,35 @@ export function unacceptedGuards(accepting: Accepting, objections: Objections): 
 }
 
 /**
- * Returns a copy of the refusal in which the text `lead` comes before its message, and before the message of
- * each of its guards.
+ * Returns a copy of the refusal with the prefix `lead` added to its message, and to the message of each of
+ * its guards.
  */
 export function withLead(lead: string, { reason }: Refused): Refused {
   const guards = guardsOf(reason).map((guard) => ({ ...guard, message: lead + guard.message }));
   return refuse(reason.code, lead + reason.message, { ...reason.details, guards });
 }
 
-/** Returns the guards of a refusal. The list is empty for a refusal that no option lifts. */
+/**
+ * Returns the guards that caused a refusal. The list is empty for an ordinary refusal, which `--accept`
+ * cannot lift.
+ */
 export function guardsOf({ details }: Pick<Refusal, 'details'>): readonly ShownGuard[] {
   return (details?.guards ?? []) as readonly ShownGuard[];
 }
 
-/** Whether a dry run that meets only this guard succeeds with a note. */
+/** Whether this guard only adds a note to a dry run, instead of refusing it. */
 export function isNoteInPreview({ code }: ShownGuard): boolean {
   return entries[code]?.isNoteInPreview === true;
 }
 
-/** Joins a guard's message with how to lift the guard and what that risks. */
+/** Builds a guard's full text: its message, followed by how to lift the guard and what the risk is. */
 export function guardSentence({ code, message, actions, risk }: ShownGuard): Wording {
   return say`${{ text: message, actions }}${/[.?]$/.test(message) ? '' : '.'} With \`--accept ${code}\`, ${risk}`;
 }
 
 /**
- * Merges the details of several refusals. Lists with the same name, such as `outdated`, are united. For any
- * other field the first value is kept.
+ * Merges the `details` of several refusals. If a field is a list, such as `outdated`, the result has the
+ * union of the lists. For any other field the first value is kept.
  */
 function joinedDetails(refusals: readonly Refusal[]): JsonObject {
   const joined: { [key: string]: Json } = {};

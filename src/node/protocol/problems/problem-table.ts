@@ -33,53 +33,57 @@ import {
 } from './wording.ts';
 
 /**
- * `grave`: the grove's work on this node has stopped. `advice`: nothing is wrong, and monitoring needs no
- * alert.
+ * How serious a problem is. `grave` means that this node has stopped doing its work in the grove. `advice`
+ * means that nothing is wrong, so monitoring need not raise an alert.
  */
 export type Severity = 'grave' | 'warning' | 'advice';
 
 export interface ProblemEntry {
   readonly gravity: Severity;
   readonly title: string;
-  /** The message on the node that has the problem. */
+  /** Builds the message that is shown on the node that has the problem. */
   readonly words: (...facts: never[]) => Wording;
   /**
-   * How the leader regards a member that reports this problem. `behind` means that the member accepts no new
-   * version. `failing` means that it fails to apply the version that it has.
+   * The state that the leader shows for a member that reports this problem. `behind` means that the member
+   * accepts no new version. `failing` means that it fails to apply the version that it has.
    */
   readonly memberIs?: 'behind' | 'failing';
   /**
    * How the notifier treats the problem. By default it notifies operators, and attributes the problem to the
    * machine that has it.
-   * - `never`: it sends no notification. The problem ends by itself, is reported in another way, or is over
-   *   before a message could arrive.
-   * - `unless-held`: it sends no notification if an operator has put an app on hold, which explains the
-   *   problem.
-   * - `as-leader`: the problem concerns the whole grove, but only the leader can see it. So it has not ended
-   *   just because a node stops leading.
-   * - `blinds`: the problem keeps the node from reading its database, where most troubles are recorded. While
-   *   it lasts, a trouble that is no longer reported may still exist.
+   * - `never`: no notification is sent. Use this if the problem ends by itself, is reported in another way,
+   *   or is over before a message could arrive.
+   * - `unless-held`: no notification is sent while an operator has put an app on hold, because the hold
+   *   explains the problem.
+   * - `as-leader`: the problem concerns the whole grove, but only the leader can see it. When a node stops
+   *   leading, it no longer sees the problem, but the notifier must not conclude that the problem has ended.
+   * - `blinds`: the problem keeps the node from reading its database, where most other failures are recorded.
+   *   While it lasts, the notifier must not conclude that those failures have ended.
    */
   readonly notify?: 'never' | 'unless-held' | 'as-leader' | 'blinds';
   /**
-   * The text that the leader shows for a member whose report has the problem's code, but does not name an
-   * affected app.
+   * Builds the text that the leader shows for a member that reports this problem without naming an affected
+   * app.
    */
   readonly ofMember?: (member: Machine) => MemberReason;
   /**
-   * The message of a problem that the leader lists as its own, for as long as these members report the code.
-   * If one of the daemon's actors detects the problem on a member, the member reports it only when its entry
-   * has this field.
+   * If this is set, the leader lists the problem in its own status while any member reports it. The function
+   * builds that message from the members' names.
+   *
+   * This field also affects what members report. A problem that one of the daemon's actors detects goes into
+   * the member's report only if its entry has this field.
    */
   readonly ofMembers?: (members: string) => Wording;
-  /** The leader's text for a member whose report names the app that has the problem. */
+  /**
+   * Builds the text that the leader shows for a member that reports this problem and names the affected app.
+   */
   readonly ofApp?: (app: ReportedApp, member: Machine) => MemberReason;
 }
 
 /**
- * How a text about a member begins, for a sentence that puts a name before the text. `state`: "off since
- * 19:35". `verb`: "has started again". `deed`: "undid release: the health check failed", with a colon of its
- * own. `app`: "shop failed once".
+ * The grammatical form of a text that follows a member's name. `state`: "off since 19:35". `verb`: "has
+ * started again". `deed`, with its own colon: "undid release: the health check failed". `app`: "shop failed
+ * once".
  */
 export type TextForm = 'state' | 'verb' | 'deed' | 'app';
 
@@ -100,12 +104,15 @@ export function refusalText({ app, names, hasValues }: RefusingConfig): string {
 
 export interface ReportedApp {
   readonly app: string;
-  /** The params concerned, as a list in words. */
+  /** The names of the affected params, joined into one text for a message. */
   readonly names: string;
   readonly count: number;
   /** How the app failed, such as "on_change exited with 3". */
   readonly failure: string | null;
-  /** The name of the app's window and when it opens, worded to follow the word "window". */
+  /**
+   * The name of the app's maintenance window and when it opens. Messages put this text after the word
+   * "window".
+   */
   readonly window: string;
   readonly fetch: FetchProgress;
 }
@@ -113,13 +120,16 @@ export interface ReportedApp {
 type AppFailure = { readonly app: string; readonly error: string };
 type Following = { readonly app: string; readonly appParam: string };
 
-/** The most names of one kind that a message lists. */
+/** When a message lists names, such as those of members or params, each list shows at most this many. */
 const namedMax = 10;
 const emptyDefault = 'An app param that needs no value gets default_value: "" in its definition';
 const windowExamples = 'hours such as "Mon-Fri 19:00-06:00", or "always"';
 const lookAtDisk = 'Look at the disk of this machine before it loses more';
 
-/** Makes the table entry for one of the reasons why a member refuses an app's signed definition. */
+/**
+ * Builds a table entry for the case that a member refuses an app's signed definition. Each reason for
+ * refusing has its own entry.
+ */
 function refusedApp(title: string, why: string, remedy: (app: string) => Wording) {
   return {
     gravity: 'warning',
@@ -133,8 +143,8 @@ function refusedApp(title: string, why: string, remedy: (app: string) => Wording
 }
 
 /**
- * Makes the table entry for one of the reasons why a member cannot fetch an app's files. `state` is the text
- * that follows the app's name in the message.
+ * Builds a table entry for the case that a member cannot fetch an app's files. Each cause has its own entry.
+ * `state` is the text that follows the app's name in the message.
  */
 function stuckFetch(title: string, state: string) {
   return {
@@ -430,7 +440,8 @@ export const problemTable = {
   },
   'config-refused': {
     gravity: 'warning',
-    // The notifier already learns of the refusal as a trouble in the node's report.
+    // Send no notification for this problem. The node's report also lists the refused values as one of its
+    // `troubles`, and the notifier learns of them there.
     notify: 'never',
     title: 'A program refuses its values',
     words: (config: RefusingConfig, reason: string) =>
@@ -469,8 +480,8 @@ export const problemTable = {
     ) => {
       const { name, othersHaveIt, isSecret, only } = facts;
       const missing = `${name}, which ${othersHaveIt ? 'only other members have' : 'the grove does not have'}`;
-      // Advise setting the value only for this member. If it were set for the whole grove, every new site
-      // would start with that value instead of getting its own.
+      // Advise setting the missing param on one member only. If it were set for the whole grove, every new
+      // site would start with that value instead of getting its own.
       const on = only === undefined ? 'MEMBER' : { fingerprint: only.fp, label: only.label };
       const set = step('grove param set', name, ...(isSecret ? secretArguments : ['VALUE']), '--on', on);
       const other = othersHaveIt
@@ -1153,8 +1164,9 @@ function setSecret(...options: readonly string[]): Wording {
 }
 
 /**
- * Describes the values that an app has refused, given the names of their params. `names` may be empty,
- * because the member's report may have had no room for them.
+ * Builds the phrase for the values that an app has refused, such as "the value of port". `names` has the
+ * names of their params. It may be empty, because a member's report has a size limit and may have left them
+ * out.
  */
 function refusedText(names: string): string {
   if (names === memberLabelName) return "the member's label";

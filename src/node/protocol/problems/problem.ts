@@ -1,6 +1,6 @@
 /**
- * Builds the problems and the advice that a node returns to operators from `problemTable`, and looks up the
- * problem codes that members report.
+ * Uses `problemTable` to build the problems and the advice that a node shows to operators. It also looks up
+ * the problem codes that members report.
  */
 import { type ProblemEntry, problemTable, type Severity } from './problem-table.ts';
 import type { Action, Wording } from './wording.ts';
@@ -20,7 +20,10 @@ export type Described<Code> = {
   readonly title?: string;
   /** The commands that `message` mentions, as data. */
   readonly actions?: readonly Action[];
-  /** The members that have the problem, if this node found it out and their own reports may not name it. */
+  /**
+   * The affected members, for a problem that this node has detected on other members. Their own reports may
+   * not mention the problem.
+   */
   readonly fingerprints?: readonly string[];
 };
 
@@ -41,9 +44,9 @@ export function problemEntry(code: string): ProblemEntry | undefined {
 }
 
 /**
- * Builds the problems that the leader lists because its members report them. These are the table's entries
- * that have `ofMembers`. `membersWith` returns the names of the members that report a code, or null if none
- * does.
+ * Builds the problems that the leader lists in its own status because its members report them. Only table
+ * entries that have `ofMembers` are listed this way. `membersWith` returns the names of the members that
+ * report a code, or null if none does.
  */
 export function problemsOfMembers(
   membersWith: (code: ProblemCode) => string | null,
@@ -58,7 +61,9 @@ export function problemsOfMembers(
 }
 
 /**
- * Returns the `ofMember` text of the most important problem among `codes` that puts a member into this state.
+ * Chooses the text that explains why a member is in `state` (`behind` or `failing`). Of the problem `codes`
+ * that the member reports, it takes the most important one that causes this state, and returns its
+ * `ofMember`.
  */
 export function reportedWords(
   state: ProblemEntry['memberIs'],

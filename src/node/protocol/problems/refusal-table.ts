@@ -23,8 +23,8 @@ const refusalTable = {
     details: { current_seq: current },
   }),
   /**
-   * Another change was published while this one was being reviewed. The leader then reviews it again
-   * automatically, so an operator sees this refusal only if that keeps happening.
+   * Another change was published while the guards were checking this change. The leader then repeats the
+   * checks automatically, so an operator sees this refusal only if that keeps happening.
    */
   'needs-review': () => ({
     code: 'operation_in_progress',

@@ -1,7 +1,7 @@
 /**
- * The result with which the drafting of a version refuses a change, or a method refuses a request. Some
- * refusals repeat the facts of their message as data in `details`, so that no client has to parse the
- * message.
+ * Builds refusals. A refusal is the failed result of a request to a method, or of an attempt to draft a new
+ * version. Some refusals repeat the facts of their message as data in `details`, so that no client has to
+ * parse the message.
  */
 import type { ErrorCode, JsonObject, Refusal } from '../types.ts';
 import type { Wording } from './wording.ts';

@@ -1,14 +1,14 @@
 /**
- * A sentence for people, together with the commands in it as data for programs.
+ * A `Wording` is a sentence for people, together with the commands that it suggests as data for programs.
  *
- * Advice is read by an operator in a terminal, by the page, which offers buttons, and by scripts. No program
- * may search the sentence for its commands, because a better wording would then break that program. So a
- * sentence is put together with `say` from text and steps. A step is a command that the operator can run, and
- * it is both printed in the sentence and added to `actions`.
+ * Advice has three kinds of readers: an operator in a terminal, the inspector page, which offers buttons, and
+ * scripts. A program must not search the sentence for commands, because it would break when the sentence is
+ * reworded. So a sentence is put together with `say` from text and steps. A step is a command that the
+ * operator can run. It is both printed in the sentence and added to `actions`.
  *
- * The sentence spells a step as a person types it: `revoke clinic-7`. The action uses the long spelling,
- * which every release understands, and a fingerprint, which stays valid when the member is renamed:
- * `grove revoke 3fa2b1c09d7e`.
+ * The sentence spells a step as a person types it: `revoke clinic-7`. The action spells the same step as
+ * `grove revoke 3fa2b1c09d7e`. Every release understands that long form, and the fingerprint stays valid when
+ * the member is renamed.
  */
 import { shortFingerprint } from '../crypto/keys.ts';
 
@@ -21,13 +21,14 @@ export type Action = {
   readonly command: string;
   readonly args: readonly string[];
   /**
-   * Where to run it. `here`: on the node that answered. `member` without a fingerprint: on any other member.
+   * Where to run the command. `here` is the node that answered. `member` is the one in `fingerprint`, or else
+   * any other member.
    */
   readonly on: 'here' | 'leader' | 'member';
   readonly fingerprint?: string;
   /**
-   * The position of this step in the sentence, in UTF-16 units, for a client that shows a button there.
-   * Absent if the sentence does not quote the step.
+   * Where the sentence quotes this command, in UTF-16 units, so that a client can show a button there. Absent
+   * if it is not quoted.
    */
   readonly span?: { readonly from: number; readonly to: number };
 };
@@ -39,7 +40,10 @@ export interface Wording {
 
 type Part = Wording | string | number;
 
-/** A template tag that joins text, numbers, steps and other wordings into one wording. */
+/**
+ * A template tag that builds a `Wording`. Its placeholders may be text, numbers, suggested commands (see
+ * `step`) or other wordings, whose commands are all collected in `actions`.
+ */
 export function say(texts: TemplateStringsArray, ...parts: readonly Part[]): Wording {
   const all: Part[] = [];
   for (const [index, text] of texts.entries()) all.push(text, parts[index] ?? '');
@@ -69,12 +73,12 @@ export function joinWordings(parts: readonly Part[]): Wording {
  */
 type Argument = string | { readonly fingerprint: string; readonly label?: string | undefined };
 
-/** A command of `seedling-ctl`, printed without the program's name. */
+/** Suggests a command of `seedling-ctl`, and prints it without the program's name. */
 export function step(command: string, ...args: readonly Argument[]): Wording {
   return quoted(typedLine(command, args), ctlAction(command, args));
 }
 
-/** A command of `seedling-ctl`, printed with the program's name. */
+/** Suggests a command of `seedling-ctl`, and prints it with the program's name. */
 export function ctlStep(command: string, ...args: readonly Argument[]): Wording {
   return quoted(`seedling-ctl ${typedLine(command, args)}`, ctlAction(command, args));
 }
@@ -89,16 +93,16 @@ function typedLine(command: string, args: readonly Argument[]): string {
 }
 
 /**
- * A command as the manual spells it: `set` for `grove param set`, `seedling-ctl join …` for
- * `seedling-ctl grove join …`.
+ * Shortens a command to the form that the manual uses. For example, `grove param set` becomes `set`, and
+ * `seedling-ctl grove join …` becomes `seedling-ctl join …`.
  */
 export function shortSpelling(command: string): string {
   return command.replace(/^(seedling-ctl )?grove (?:param )?/, '$1');
 }
 
 /**
- * Writes an argument as a person would type it. Advice gets pasted into a shell, so a member whose label has
- * shell syntax or looks like an option is named by its fingerprint.
+ * Writes an argument as a person would type it. A member is normally named by its label. But operators paste
+ * advice into a shell, so the fingerprint is used if the label contains shell syntax or looks like an option.
  */
 function typedWord(argument: Argument): string {
   if (typeof argument === 'string') return argument;
@@ -112,14 +116,15 @@ export function shellWord(text: string): string {
 }
 
 /**
- * Writes a label as one word for a shell. Returns `otherwise` for a label that quotes would not make safe.
+ * Writes a label as one word for a shell, in quotes if necessary. Returns `otherwise` if the label would be
+ * unsafe even in quotes.
  */
 export function labelWord(label: string, otherwise = 'LABEL'): string {
   if (/^[\p{L}\p{N}][\p{L}\p{M}\p{N}._-]*$/u.test(label)) return label;
   return /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._ ,:'()/&#-]*$/u.test(label) ? `"${label}"` : otherwise;
 }
 
-/** A command of another program. */
+/** Suggests a command of a program other than `seedling-ctl`. */
 export function programStep(command: string, ...args: readonly string[]): Wording {
   const line = [command, ...args].join(' ');
   return quoted(line, { run: line, command, args, on: 'here' });
@@ -131,8 +136,8 @@ function quoted(line: string, { run, command, args, on }: Action): Wording {
 }
 
 /**
- * Widens the `span` of the wording's commands to its whole text, so that the page's button replaces all of
- * the words, and not only the quoted command.
+ * The inspector page replaces a quoted command with a button. This widens the `span` of each command to the
+ * wording's whole text, so that the button replaces the surrounding words too.
  */
 export function asOneStep({ text, actions }: Wording): Wording {
   return { text, actions: actions.map((action) => ({ ...action, span: { from: 0, to: text.length } })) };
@@ -153,7 +158,7 @@ export function unquoted({ actions }: Wording): Wording {
 
 export type Machine = Pick<Action, 'on' | 'fingerprint'> & { readonly label?: string | undefined };
 
-/** Marks the steps of a wording to be run on `machine`, and leaves the text as it is. */
+/** Marks the commands of a wording to be run on `machine`, and leaves the text as it is. */
 export function atMachine({ label: _label, ...machine }: Machine, { text, actions }: Wording): Wording {
   return { text, actions: actions.map((action) => ({ ...action, ...machine })) };
 }
@@ -171,7 +176,7 @@ export function runOn(machine: Machine, command: string, ...args: readonly strin
   return onIt(machine, run(ctlStep(command, ...args)));
 }
 
-/** The fields of an answer that say what to do. */
+/** The fields of an answer that tell the operator what to do next. */
 export interface NextSteps {
   /** Advice for the operator; null if no action is needed. */
   readonly next: string | null;
@@ -197,7 +202,7 @@ export function noteFields(given: readonly (Wording | string)[]) {
 }
 
 /**
- * The arguments that follow the name when advice sets a secret. They read the value from a file, because a
- * value on the command line would stay in the shell's history.
+ * The arguments that follow the param's name in a suggested command that sets a secret. They read the value
+ * from a file, because a value on the command line would stay in the shell's history.
  */
 export const secretArguments = ['--kind', 'password', '--file', 'FILE'] as const;

@@ -1,6 +1,6 @@
 /**
- * Warnings about the trusted signers that are named in the install command which an operator pastes on a new
- * machine.
+ * To set up a new machine, an operator pastes an install command there, which also names the signers that the
+ * machine will trust. This file has the warnings for when those signers are missing or outdated.
  */
 import { reportedSigners, type ShownSigners, shownSigners, signersText } from './reported-signers.ts';
 import type { SignerList } from './signer-list.ts';

@@ -1,6 +1,6 @@
 /**
- * A list of signers as a report has it, and how two lists are compared. A report is short, so it names only
- * the first keys.
+ * The short form in which a member reports its list of trusted signers to the leader. A report must be small,
+ * so it names only the first few keys, and has a digest with which whole lists can be compared.
  */
 
 import { sha256Hex } from '../crypto/hash.ts';
@@ -9,12 +9,15 @@ import { isCount, isObject } from '../encoding/strict-json.ts';
 import type { Json } from '../types.ts';
 import type { SignerList } from './signer-list.ts';
 
-/** A list of signers in a report. This is a type, because an interface would not count as JSON. */
+/**
+ * A list of signers in a report. It is declared as a type, because TypeScript does not accept an interface
+ * where `Json` is expected.
+ */
 export type ReportedSigners = {
   readonly count: number;
   /** A digest of all keys, which does not depend on their order or their names. */
   readonly digest: string;
-  /** The beginnings of the first fingerprints, without `SHA256:`. */
+  /** The fingerprints of the first few keys, each shortened and without the prefix `SHA256:`. */
   readonly keys: readonly string[];
   readonly serial: number;
 };
@@ -45,11 +48,11 @@ export function readReportedSigners(value: Json | undefined): ReportedSigners | 
     : null;
 }
 
-/** A list of signers in the form in which answers show it. */
+/** A list of signers as it appears in answers to operators. */
 export type ShownSigners = {
   /** 0 for a list without a serial number. */
   readonly serial: number;
-  /** The beginnings of the fingerprints of the first six keys, as `ssh-keygen -l` prints them. */
+  /** The first six keys, each as the beginning of the fingerprint that `ssh-keygen -l` prints. */
   readonly keys: readonly string[];
   readonly keys_count: number;
 };
@@ -59,8 +62,8 @@ export function shownSigners({ serial, keys, count }: ReportedSigners): ShownSig
 }
 
 /**
- * Whether the list of signers that a member has reported proves that the member does not trust this key. A
- * missing or truncated list proves nothing.
+ * Whether a member is certain not to trust the key `signer`, judging by the `list` that it has reported.
+ * Returns false if the list is missing or truncated, because that proves nothing.
  */
 export function refusesSigner(list: ShownSigners | null, signer: string): boolean {
   if (list === null || list.keys_count > list.keys.length) return false;

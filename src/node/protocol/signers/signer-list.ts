@@ -1,30 +1,34 @@
 /**
- * The list of the keys whose signed apps a machine runs. It has one format in git, in the line for a new
- * machine, in the definition that replaces it, and in root's file:
+ * The list of signers: the SSH keys whose signed apps a machine runs. The list has the same format in git, in
+ * the install command for a new machine, in the signed definition that replaces a machine's list, and in the
+ * file `/etc/seedling/app-signers`:
  *
  *     # serial 2
  *     safe ssh-ed25519 AAAA…
  *     daily ssh-ed25519 AAAA… a comment
  *
- * The problem: a wrong list can be fixed only by a key that it contains, and a stolen leader can publish
- * every list that was ever signed. So a machine takes a list only if the key that signed it stays trusted,
- * the key from the safe stays trusted, and no retired key can come back. The serial number orders the lists.
- * It stands in a comment, so that OpenSSH reads the file too.
+ * Replacing a list has two risks. A wrong list can be fixed only with a key that it contains. And an attacker
+ * who controls the leader can replay any list that was ever signed. So a machine accepts a new list only if:
+ * - the key that signed the list stays trusted;
+ * - the offline backup key, named `safe`, stays trusted, unless that key itself signed the list;
+ * - the serial number shows that the list is not an older one, which could bring back a retired key.
+ *
+ * The serial number is written in a comment, so that OpenSSH can read the file too.
  */
 import type { Result } from '../types.ts';
 import { fingerprintOfSshKey, isSshKeyType } from './ssh-key.ts';
 
 export interface SignerKey {
   /**
-   * Type and key without a comment: `ssh-ed25519 AAAA…`. It has no character that a shell reads inside
-   * quotes.
+   * The key's type and its base64, without a comment: `ssh-ed25519 AAAA…`. It is safe to put inside quotes in
+   * a shell command.
    */
   readonly key: string;
   /** The key's fingerprint, in the same form as `SignedApp.signer`. */
   readonly fingerprint: string;
   /**
-   * The name that stands before the key. Absent if there is none, or if a shell would interpret it even
-   * inside quotes.
+   * The name that comes before the key on its line. Absent if there is none, or if it has characters that are
+   * unsafe in a quoted shell argument.
    */
   readonly name?: string;
 }
@@ -42,15 +46,19 @@ export interface AppSigners extends SignerList {
 
 /**
  * The name that marks the backup signing key, which is kept offline in a safe. It is the only name with a
- * special meaning: a list that is signed by any other key cannot remove this key from a machine.
+ * special meaning: only a list that this key has signed can remove this key from a machine.
  */
 const safeName = 'safe';
 const serialComment = /(?:^|\s)#\s*serial[\s:]*(\d.*)$/i;
-/** Matches the base64 of any public SSH key, which always begins with `AAAA` and is longer than this. */
+/**
+ * Matches the beginning of any public SSH key in base64. Every key starts with `AAAA` and has more than 40
+ * further characters.
+ */
 const anyKey = /AAAA[A-Za-z0-9+/]{40}/;
 
 /**
- * Empty lines and lines that begin with `#` are skipped. The serial number may also end the line of a key.
+ * Parses a list of signers. Empty lines and comment lines, which begin with `#`, hold no key. The serial
+ * number is read from a comment such as `# serial 2`, either on its own line or after a key.
  */
 export function parseAppSigners(text: string): AppSigners {
   const keys = new Map<string, SignerKey>();
@@ -76,7 +84,10 @@ export function parseAppSigners(text: string): AppSigners {
   return { serial, keys: [...keys.values()], problems };
 }
 
-/** Reads a line of a `.pub` file, or a line of OpenSSH's allowed signers that has no options. */
+/**
+ * Reads one key. The line may come from a `.pub` file, or from OpenSSH's `allowed_signers` file as long as it
+ * has no options.
+ */
 function readSignerKey(line: string): Result<SignerKey, string> {
   const refuse = (reason: string) => ({ ok: false, reason }) as const;
   const words = line.trim().split(/\s+/);
@@ -96,8 +107,8 @@ function readSignerKey(line: string): Result<SignerKey, string> {
 }
 
 /**
- * Writes the list with one key on each line, for arguments and requests. The serial number ends the last
- * line, where a program that does not know serial numbers takes it for the key's comment.
+ * Formats the list with one key on each line, for use in command arguments and requests. The serial number is
+ * appended to the last line. A program that does not know serial numbers then reads it as that key's comment.
  */
 export function signerLines({ serial, keys }: SignerList): string[] {
   return keys.map(({ name, key }, index) => {
@@ -110,15 +121,19 @@ export function listsKey({ keys }: SignerList, fingerprint: string): boolean {
   return keys.some((key) => key.fingerprint === fingerprint);
 }
 
-/** The fingerprint of the key from the safe; null for a list that does not name one. */
+/**
+ * Returns the fingerprint of the offline backup key, which has the name `safe`, or null if the list has no
+ * such key.
+ */
 export function safeKeyOf({ keys }: SignerList): string | null {
   return keys.find(({ name }) => name === safeName)?.fingerprint ?? null;
 }
 
 // g[impl signers.own-key]
 /**
- * Says why no machine accepts this list when `signer` signs it, in words that follow "a list of signers".
- * Returns null if a machine may accept it.
+ * Checks the rules that every signed list must meet, whichever machine gets it. `signer` is the key that
+ * signs it. Returns the reason for refusing the list, worded to follow the phrase "a list of signers", or
+ * null if there is none.
  */
 export function signedListProblem(list: AppSigners, signer: string): string | null {
   const [problem] = list.problems;
@@ -129,8 +144,8 @@ export function signedListProblem(list: AppSigners, signer: string): string | nu
 
 // g[impl signers.order] g[impl signers.safe]
 /**
- * Says why a machine with the list `present` refuses the new list, in words that follow "a list of signers".
- * Returns null if it accepts the list.
+ * Checks whether a machine that has the list `present` accepts `list` as its replacement. Returns the reason
+ * for refusing it, worded to follow the phrase "a list of signers", or null if there is none.
  */
 export function replacementProblem(present: SignerList, list: AppSigners, signer: string): string | null {
   const problem = signedListProblem(list, signer);
@@ -142,8 +157,8 @@ export function replacementProblem(present: SignerList, list: AppSigners, signer
     return `that lacks the key from the safe, ${presentSafe}, under the name ${safeName}`;
   if (safe !== null && !listsKey(present, safe))
     return `that lacks the key from the safe: the machine does not trust the key named ${safeName} yet`;
-  // Adding a key requires a higher serial number. Otherwise, after root has deleted a key by hand, a repair
-  // or another list with the same number could bring it back.
+  // Adding a key requires a higher serial number. Otherwise a key that root has deleted by hand could come
+  // back, through a repair or through another list with the same serial number.
   const addsKey = list.keys.some(({ fingerprint }) => !listsKey(present, fingerprint));
   return addsKey && list.serial === present.serial
     ? `that adds a key, which needs a higher serial number than ${present.serial}`

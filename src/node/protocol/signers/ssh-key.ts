@@ -1,8 +1,11 @@
-/** Public keys as OpenSSH writes them. */
+/** Parses public keys in OpenSSH's format, and computes their fingerprints. */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { decodeBase64, encodeBase64 } from '../encoding/base64.ts';
 
-/** How many strings a public key of each type consists of. Counting them reveals a key that was cut short. */
+/**
+ * A public SSH key is encoded as a sequence of strings. This map has the number of strings for each key type,
+ * so that a truncated key can be detected.
+ */
 const stringsOfKeyType = new Map([
   ['ssh-ed25519', 2],
   ['ssh-rsa', 3],
@@ -32,7 +35,10 @@ export function sshFingerprint(key: Uint8Array): string {
   return `SHA256:${encodeBase64(sha256(key)).replace('=', '')}`;
 }
 
-/** Up to `count` strings of SSH's encoding (RFC 4251, section 5): four bytes of length, then the content. */
+/**
+ * Reads up to `count` strings in SSH's encoding (RFC 4251, section 5). Each string is a four-byte length
+ * followed by the content.
+ */
 export function sshStrings(bytes: Uint8Array, count: number): Uint8Array[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const strings: Uint8Array[] = [];
