@@ -115,7 +115,7 @@ export const joinMachine = setup({
       // If this node has refused the payload, the peer actor tells the peer why and closes the link. So the
       // join need not close it.
       if (outcome.kind === 'refused') return;
-      enqueue.sendTo(toLinksActor, dropped(context, 'this version does not list this node'));
+      enqueue.sendTo(toLinksActor, dropped(context, 'this node cannot join with that version'));
     }),
     noteEnd: assign(({ context, event }) =>
       failLink(context, failureOfEnd(expectType(event, 'peer.closed'))),

@@ -118,7 +118,7 @@ class SharedEndpoint implements Endpoint {
     if (quic) await this.#startQuic();
     if (tcp) this.#startTcp(!dialsOnly);
     else if (this.proxy !== undefined) throw new RangeError('a proxy needs TCP');
-    if (this.#carriers.length === 0) throw new ListenError(this.#nothingLeft(tcp));
+    if (this.#carriers.length === 0) throw new ListenError(this.#whyNoCarrier());
     for (const address of wanted) this.#listening.push(await this.#listen(address));
   }
 
@@ -137,9 +137,10 @@ class SharedEndpoint implements Endpoint {
     this.#dialler.useProxy((to, handshake) => carrier.connectThrough(proxy, to, handshake));
   }
 
-  #nothingLeft(tcp: boolean): string {
-    const why = this.missing[0]?.detail ?? 'QUIC is switched off';
-    return tcp ? why : `${why}, and so is TCP: switch one of them on`;
+  #whyNoCarrier(): string {
+    const [quic] = this.missing;
+    if (quic === undefined) return 'QUIC and TCP are both switched off: switch one of them on';
+    return `${quic.detail}, and TCP is switched off: switch TCP on`;
   }
 
   // t[impl listen.tcp]
