@@ -57,9 +57,9 @@ export type ChildRequest = {
   readonly child: string;
   readonly event: EventObject;
   /**
-   * The messages that the supervisor uses if it has to refuse the request. `waits` is the start of the
-   * message when the child is not running yet, because the node is still recovering its store. `lost` is the
-   * whole message when the child fails before it answers.
+   * The texts with which the supervisor refuses the request on the child's behalf. `waits` is used if the
+   * child is not running yet because the node is still recovering its store, and is only the start of the
+   * message. `lost` is used if the child fails before it answers, and is the whole message.
    */
   readonly words: { readonly waits: string; readonly lost: string };
 };

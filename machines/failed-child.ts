@@ -51,9 +51,9 @@ export function stopChild(enqueue: Queue, parent: AnyActorRef, id: string, optio
 }
 
 /**
- * The failed actors whose failure has been logged, so that it is not logged twice. That could happen when a
- * failure makes the supervisor give up. The failure is logged at once, and would be logged again when the
- * child is stopped during the later restart.
+ * The actors whose failure has already been logged. When a failure makes the supervisor give up, it is logged
+ * at once, but the failed child is stopped only at the later restart. Without this set, stopping the child
+ * would log the same failure again.
  */
 const logged = new WeakSet<AnyActorRef>();
 
@@ -76,8 +76,8 @@ export function logIfFailed(
 export function withoutLog(_args: unknown, _failure: ActorFailure): void {}
 
 export function actorFailure(actor: string, thrown: unknown, holdsSecrets = false): ActorFailure {
-  // Use the text only of errors and primitive values. Any other thrown object may not be convertible to a
-  // string.
+  // Convert the thrown value to text only if it is an error or a primitive value. Converting any other object
+  // to a string may throw.
   const hasText = isError(thrown) || typeof thrown !== 'object';
   const mayQuote = hasText && !holdsSecrets;
   return {

@@ -23,9 +23,9 @@ export interface TreeInput {
 }
 
 /**
- * Tells the broadcast tree that the payload with this hash was refused, so that it does not request that
- * payload from peers for `forMs`. `forMs` is null if the payload was parked for later. The store already has
- * such a payload, so it is never requested again.
+ * Tells the broadcast tree that the payload with this hash was refused. The tree then does not request that
+ * payload from peers for `forMs` milliseconds. If the payload was parked for later, `forMs` is null, and the
+ * tree never requests the payload again because the store already has it.
  */
 export type PayloadRefused = {
   readonly type: 'payload.refused';

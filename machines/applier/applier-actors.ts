@@ -34,8 +34,8 @@ export interface VerifyInput {
   /** The key to check the signature with, 64 hex digits. */
   readonly leaderKey: string;
   /**
-   * The keys that this node already trusts: the founder's and the recovery key. The payload's chain of
-   * leaders must start from one of them.
+   * The keys that this node already trusts: the key of the node that founded the grove, and the recovery key.
+   * The payload's chain of leaders must start from one of these keys.
    */
   readonly pins: TermsPins;
   /**

@@ -68,8 +68,8 @@ export function answerVerdict(context: ApplierContext): ApplierStep {
 
 /**
  * Updates the context after a payload has been stored. It takes the membership from that payload, and removes
- * the payload from the list of parked ones. It also clears `pin`, which holds facts from the invite that only
- * a joining node needs.
+ * the payload from the list of parked payloads. It also clears `pin`, the facts from the invite, because only
+ * a joining node needs them.
  */
 export function takeStored({ parked }: ApplierContext, { membership }: PayloadStored): ApplierStep {
   const left = parked.length === 0 ? parked : parked.filter((key) => !key.endsWith(membership.version.hash));

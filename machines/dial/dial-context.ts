@@ -93,8 +93,8 @@ export interface DialContext {
   readonly more: boolean;
   readonly unverifiedLeft: number;
   /**
-   * The allowance for failed dials, which limits the traffic that they cause. Each address that fails takes
-   * one from it, and the node dials less once it is used up. It can become negative.
+   * How many more dials may fail before the node starts to dial less. This allowance limits the traffic that
+   * failed dials cause. Each failed address subtracts one. The value can become negative.
    */
   readonly failedDialsLeft: number;
   /** The number of rounds (periodic checks of the links) since `failedDialsLeft` was last increased. */
@@ -192,8 +192,8 @@ export function initialDialContext(input: DialInput): DialContext {
     linksAdvertised: 1,
     hintsLooked: {},
     unsaved: [],
-    // Start the counter at its limit, so that the first round sends the full address list to all peers. This
-    // is needed because a peer that links before the first round gets no addresses when it links.
+    // A peer that links before the dial loop's first round gets no addresses at that time. So start this
+    // counter at its limit, which makes the first round send the full address list to all peers.
     roundsSinceAdvertisement: roundsBetweenAdvertisements,
     roundsToTrade: 0,
     unsent: null,

@@ -19,7 +19,10 @@ export const dialDelays = {
   attemptTimeout: 15_000,
   /** After the handshake, a peer has this long to accept the link by sending its first message. */
   acceptanceTimeout: 10_000,
-  /** The longest back-off after a member's first failed dial. It doubles with each further failure. */
+  /**
+   * The upper bound of the random back-off after the first failed dial to a member. The bound doubles with
+   * each further failure.
+   */
   restBase: 1_000,
   /** The cap on the back-off for a member that is likely to answer dials, however many dials have failed. */
   restMax: 300_000,

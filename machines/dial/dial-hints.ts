@@ -129,15 +129,17 @@ function isNews(
 ): boolean {
   const before = book[fingerprint];
   if (row === undefined || linked[fingerprint] === undefined) return fingerprint === from;
-  // If this node is short of links, it tells its peers when it learns that a linked peer can be dialled. This
-  // is how the members of one hub learn that there is a second hub.
+  // This node may have just learnt that a linked peer can be dialled. If this node is short of links, it
+  // passes that news on to its other peers. This is how the members of one hub learn that there is a second
+  // hub.
   if (misses && isMarkShared(row) && !isMarkShared(before)) return true;
   if (fingerprint !== from) return false;
   const hasMoved = row.addresses.some(
     ({ address }) => !before?.addresses.some((known) => known.address === address),
   );
-  // In a small grove, pass on every new address. Also pass on an address once the member confirms that it
-  // listens there, if this node had only seen it as the source address of an inbound link.
+  // In a small grove, pass on every new address. Also pass on a known address if the member has just
+  // confirmed that it listens there. Until then, this node had only seen that address as the source of an
+  // inbound link.
   if (members.length <= peersEntriesMax) return hasMoved || sourcesOf(row) < sourcesOf(before);
   return mayAnswer(row) && (hasMoved || (misses && !mayAnswer(before)));
 }

@@ -104,8 +104,8 @@ import { keepRemoved, noteAnswer, noteStrangers, rowsOfIntroduced } from './dial
 // g[impl dial.round]
 /**
  * Runs one round, the dial loop's periodic check of its links. The round refills the allowances that limit
- * dialling, and dials members if links are missing. It also notes which links are still open, so that they do
- * not count as short-lived.
+ * how much the node may dial, and dials members if links are missing. A peer whose link is still open gets
+ * its count of short-lived links reset.
  */
 export function haveRound(context: DialContext): DialStep {
   const rounds = context.roundsSinceAdvertisement + 1;
@@ -139,9 +139,9 @@ export function haveRound(context: DialContext): DialStep {
 
 // g[impl dial.allowance] g[impl dial.cut-off]
 /**
- * Advances the dial loop's counters by one round, and slowly refills the allowance of failed dials. The
- * allowance refills faster if the node has not heard from its leader for about 15 minutes, unless its
- * connection is metered.
+ * Advances the dial loop's counters by one round. The node has an allowance of dials that may fail
+ * (`failedDialsLeft`), and this slowly refills it. The allowance refills faster if the node has not heard
+ * from its leader for about 15 minutes, unless the node's connection is metered.
  */
 function countRound(context: DialContext) {
   const roundsUnheard = context.leads ? 0 : Math.min(context.roundsUnheard + 1, roundsUntilCutOff);
@@ -290,11 +290,11 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
  * Whether the node can skip telling its peers the address of a newly linked member. In a small grove it
  * always tells them.
  *
- * In a large grove most new links are with members that the node has never met, so a hub would end up sending
- * every member's address to all the others. A large grove therefore announces the address only if both of
- * these hold:
- * - The address is likely to answer dials.
- * - The member may have moved, or this node is short of links.
+ * In a large grove, most new links are with members that the node has never met. A hub that announced them
+ * all would send every member's address to every peer. So in a large grove the node announces the address
+ * only if both of these hold:
+ * - The member is likely to answer dials.
+ * - The member has several addresses and so may have moved, or this node is short of links.
  */
 function isRoutineLink(context: DialContext, addresses: BookRow['addresses']): boolean {
   if (context.members.length <= peersEntriesMax) return false;
@@ -324,9 +324,9 @@ export function linkDown(context: DialContext, event: LinkDown): DialStep {
     lastError,
     direction: null,
     links: null,
-    // A node replaces (renews) a link on purpose once the link has carried a certain number of bytes. A fast
-    // file transfer reaches that limit within seconds. Links that close so soon normally cause a back-off, so
-    // reset their count here.
+    // A node deliberately replaces (renews) a link once the link has carried a certain number of bytes. A
+    // fast file transfer reaches that limit within seconds. Short-lived links normally earn the peer a
+    // back-off, but a renewal is not a failure. So reset the peer's count of short-lived links.
     ...(event.isRenewed && { unsteady: 0 }),
   });
   const changes = { at, linked: others, book, isInDoubt: context.isInDoubt || event.error };
@@ -406,9 +406,9 @@ export function addressesGiven(context: DialContext, { rows }: Pick<AddressesGiv
 
 // g[impl enrolment.reachable]
 /**
- * When an operator gives the leader an address of a member that is already linked, the leader marks the
- * address as one that answers dials. It has to trust the operator on that, because it never dials a linked
- * member and so cannot test the address.
+ * An operator may give the leader an address of a member that is already linked. The leader then marks the
+ * address as reachable without testing it. It has to trust the operator, because the dial loop does not dial
+ * a member that is linked.
  */
 function markedByOperator({ leads, linked, book }: DialContext, rows: readonly SavedRow[]): Book {
   return Object.fromEntries(
@@ -493,8 +493,8 @@ function followMembers(context: DialContext, event: MembersChanged, gone: readon
 }
 
 /**
- * Takes those addresses in `rows` that an operator or an invite gave, and adds them to the rows that the
- * address book already has. Returns only the rows that changed.
+ * Adds addresses from `rows` to the existing rows of the address book. Only addresses that came from an
+ * operator or an invite are added. Returns the rows that have changed.
  */
 function mergeConfigured(book: Book, rows: readonly SavedRow[]): Book {
   const merged: Record<string, BookRow> = {};
@@ -588,9 +588,9 @@ function failed(
   const book = changeRow(context.book, fingerprint, { failures, lastError, trading: false });
   const failedDialsLeft = Math.max(context.failedDialsLeft - Math.max(1, addresses), -failedDialsDebtMax);
   const known = { ...context, book };
-  // A peer that refuses this node normally gets a long back-off. But a hub may refuse its members only for a
-  // while, because it is revoked itself or is waiting for its backup to be restored. So a node that has no
-  // route to its leader retries its hub quickly, unless the hub said that this node is revoked.
+  // A peer that refuses this node normally gets a long back-off. But a hub's refusal may be temporary: the
+  // hub may be revoked itself, or may be waiting for its backup to be restored. So a node that has no route
+  // to its leader retries its hub quickly, unless the hub said that this node is revoked.
   const needsHub = missesLeader(known) && hasAnswered(row) && !saysRevoked;
   const restMaxMs = addresses > 0 || needsHub ? restMaxOf(known, fingerprint) : dialDelays.restMax;
   const resting = rest(known, fingerprint, failures, restMaxMs);
@@ -598,9 +598,9 @@ function failed(
 }
 
 /**
- * A node that has lost its hub may still have other links, without knowing whether they reach the rest of the
- * grove. It then redials the hub with a short back-off until this many dials have failed, which takes about
- * ten minutes.
+ * A node that has lost its hub may still have other links, but it cannot tell whether they lead to the rest
+ * of the grove. So it redials the hub with a short back-off. After this many failed dials, which take about
+ * ten minutes, it returns to the normal back-off.
  */
 const quickRetriesMax = 20;
 

@@ -91,9 +91,9 @@ export function noteStrangers(context: DialContext, member: string, wrong: reado
 }
 
 /**
- * A member is linked again, so its addresses are no longer treated as fallback addresses, at which this node
- * would ask for the current payload. They become a fallback again only if a node with another key answers
- * there.
+ * Runs when a member is linked again. Some of its addresses may have become fallback addresses, where this
+ * node would ask for the current payload after losing contact with its grove. This makes them ordinary
+ * addresses of the member again, until a node with another key answers at one of them.
  */
 export function noteReturn(
   context: DialContext,
@@ -168,8 +168,8 @@ export function askUnlisted(
 }
 
 /**
- * Some nodes have answered at old addresses when this node asked there for the current payload. This builds
- * address book rows with those addresses, for the nodes that `isWanted` selects.
+ * This node may have asked for the current payload at old addresses, and noted which node answered at each.
+ * This turns those notes into rows for the address book. `isWanted` selects the nodes that get a row.
  */
 export function rowsOfIntroduced(
   { waysIn }: DialContext,

@@ -14,8 +14,8 @@ import type { LinkEffect, LinkFacts, LinkRecord, LinkStep } from './links-contex
 
 // g[impl gossip.duplicate-links]
 export function settleDuplicates(context: LinkFacts, { fingerprint, at }: PeerGreeted): LinkStep {
-  // Ignore links that are already about to close. Of two links to one peer, such a link must never be the one
-  // that is kept, because the peer may have closed it already.
+  // When choosing which link to keep, leave out the links that are already about to close. The peer may have
+  // closed its end of them, so keeping one could leave this node with no link to the peer.
   const isOfPeer = (link: LinkRecord) => link.fingerprint === fingerprint && !link.retiring;
   const links = Object.values(context.links).filter(isOfPeer);
   if (links.length < 2) return nothing;

@@ -105,8 +105,9 @@ function claimOf({ seq, termChain }: PeerGreeted): Pick<VersionId, 'seq' | 'term
 }
 
 /**
- * Whether this node treats the peer as a member. If this node has itself been removed, only the members that
- * it still dials count. A linked peer for which this is false is a former member.
+ * Whether this node treats the peer as a member. If this node has itself been removed, that is true only of
+ * the nodes that it still dials: the members that it knew, or else just the leader. Any other linked peer is
+ * treated as a former member.
  */
 function isFellow(context: LinkFacts, fingerprint: string): boolean {
   return isListed(membersToDial(context), fingerprint);
@@ -142,10 +143,12 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
     effects.push({ do: 'peer', linkId, event: tellOf(context.peerEntries) });
   }
   // g[impl gossip.suspicion]
-  // This peer may have claimed earlier that this node was removed. By accepting the link now, the peer takes
-  // that claim back. But if the peer has a newer payload, the claim stands, because members also send a hello
-  // to a node that they have removed. If that newer payload lists this node, applying it will clear the
-  // claim.
+  // This peer may have claimed earlier that this node was removed. By accepting the link now, the peer
+  // normally takes that claim back.
+  //
+  // The exception is a peer that has a newer payload. Its hello proves nothing, because members also send a
+  // hello to a removed node. If the newer payload lists this node, the claim is cleared when that payload is
+  // applied.
   if (record.ahead !== undefined || !context.revocationReporters.includes(fingerprint))
     return { changes: {}, effects };
   const revocationReporters = context.revocationReporters.filter((reporter) => reporter !== fingerprint);
@@ -174,9 +177,9 @@ const goOnAboveMs = 10_000;
 
 // g[impl terms.numbers]
 /**
- * After a change of leader, a member may have a higher `seq` than the new leader, because it applied versions
- * of another leader that were later discarded. When such a member links, the leader republishes its state
- * with a `seq` above the member's.
+ * After a change of leader, a member may have a higher `seq` than the new leader. That happens if the member
+ * has applied versions from another leader, which were later discarded. When the new leader links with that
+ * member, it republishes its state with a `seq` above the member's.
  */
 function goOnAbove(
   { input, membership }: LinkFacts,
@@ -327,9 +330,9 @@ export function endText({ by, code, reason, aborted }: PeerClosed): string {
  */
 export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep {
   const { publishes, membership, input } = context;
-  // While the leader is handing the grove over to this node, ignore claims that this node was removed. That
-  // is safe in both possible cases. If this node's permission to lead (its grant) is still valid, it outranks
-  // all others. If the grant was withdrawn, the takeover will lose anyway.
+  // While the leader is handing the grove over to this node, ignore claims that this node was removed. This
+  // is safe whether or not the node's permission to lead (its grant) is still valid. A valid grant from a
+  // hand-over outranks the grants of all standbys. With a withdrawn grant, the takeover will lose anyway.
   const takesHandedOver = publishes && membership?.succession?.next === input.ownFingerprint;
   if (takesHandedOver || !saysRemoved(context, event)) return nothing;
   const reporters = context.revocationReporters.filter((reporter) => reporter !== event.fingerprint);
@@ -340,9 +343,10 @@ export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep 
  * Whether the peer has closed the link with a believable claim that this node was removed.
  *
  * The claim names the `seq` of the version that removed this node. If this node already has that `seq` or a
- * higher one, the claim is outdated: either the node was invited again, or that version was discarded. But
- * numbers from different leaders cannot be compared. So the claim is always believed if the peer's hello
- * named a later leader's term.
+ * higher one, the claim is outdated: either the node was invited again, or that version was discarded.
+ *
+ * But numbers from different leaders cannot be compared. So if the peer's hello showed that the peer has a
+ * newer payload, for example from a later leader, the claim is believed whatever its `seq`.
  */
 export function saysRemoved(context: LinkFacts, event: PeerClosed): boolean {
   if (event.by !== 'peer' || event.code !== closeCodes.revoked) return false;

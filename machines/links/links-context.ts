@@ -30,8 +30,8 @@ export interface LinkRecord {
    */
   readonly ahead?: Pick<VersionId, 'seq' | 'termChain'>;
   /**
-   * Set if the peer is a former member and this node still has the payload that removed it. The value names
-   * that payload.
+   * Set if the peer is a former member, and this node still has the payload that removed the peer. The value
+   * identifies that payload.
    */
   readonly removal?: VersionId;
   /**
@@ -104,8 +104,8 @@ export interface NodeFacts {
   readonly membership: Membership | null;
   readonly revoked: boolean;
   /**
-   * If this node was removed from a grove whose leader can change, the members of the last payload that still
-   * listed this node. Empty otherwise.
+   * Empty unless this node was removed from a grove whose leader can change. In that case, these are the
+   * members in the last payload that still listed this node.
    */
   readonly formerMembers: readonly string[];
   readonly join: JoinInProgress | null;
@@ -191,12 +191,12 @@ export function doubtOf({ recovering }: Pick<LinkRecord, 'recovering'>): Pick<Li
 
 // g[impl removal.no-take-over]
 /**
- * Some members may have claimed that this node was removed. Returns those whose claim still counts once the
- * payload `next` is in force.
+ * Some members may have claimed that this node was removed. Returns the members whose claim still counts once
+ * the payload `next` is in force.
  *
- * Normally a new payload that lists this node disproves all such claims. But a payload proves nothing if this
- * node has published it itself, while continuing its term as leader. In that case a claim is dropped only if
- * `next` removes the member that made it.
+ * Normally a new payload that lists this node disproves all of those claims. But a leader's own payload
+ * proves nothing, unless it begins a new term. After the leader's own payload, a claim is dropped only if
+ * `next` removes the member that made the claim.
  */
 export function removalReportersAfter(
   { revocationReporters, membership }: Pick<LinkFacts, 'revocationReporters' | 'membership'>,

@@ -17,8 +17,9 @@ export type Subscriber = (typeof subscribers)[number];
 export type NodeChanged = {
   readonly type: 'node.changed';
   /**
-   * The node's new state. When the node returns to a grove that it had left, this also has the stored
-   * `revocationReporters`, because the links actor cleared that list on leaving.
+   * The node's new state. When the node returns to a grove that it had left, this also has the stored list of
+   * peers that claim that the node was removed (`revocationReporters`). The links actor needs that list
+   * again, because it cleared its own copy when the node left.
    */
   readonly node: NodeFacts & Partial<Pick<LinkMemory, 'revocationReporters'>>;
   readonly membersRemoved?: readonly string[] | undefined;

@@ -79,11 +79,11 @@ export function trustLeader({ membership }: LinkFacts): LinkStep {
 
 // g[impl terms.removed] g[impl removal.still-heard]
 /**
- * Sets who may connect to a node that was removed from a grove whose leader can change.
+ * Sets who may connect to this node after it was removed from a grove whose leader can change.
  *
- * The removal may be the work of somebody who stole the leader's key, and a newer payload may undo it. So the
+ * A thief who stole the leader's key may have published the removal, and a newer payload may undo it. So this
  * node accepts links from the members that it knew, and dials them every ten minutes. It also accepts members
- * that were removed before it, because the thief may have removed them too.
+ * that were removed earlier, because the thief may have removed them too.
  */
 export function trustFormerMembers({ formerMembers, membership }: LinkFacts): LinkStep {
   if (formerMembers.length === 0) return nothing;

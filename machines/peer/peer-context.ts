@@ -26,8 +26,8 @@ export interface PeerContext extends PeerInput {
   readonly aborted: AbortReason | null;
   /**
    * True once `peer.retire` has started the timer that will close the link. Further `peer.retire` events are
-   * ignored. Each would start another timer with the same id, and that timer would keep running after the
-   * actor has stopped.
+   * then ignored. Otherwise each of them would start another timer with the same id, and the extra timers
+   * would keep running after the actor has stopped.
    */
   readonly isRetiring: boolean;
   readonly closing: { readonly code: number; readonly reason: string };

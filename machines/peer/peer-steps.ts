@@ -119,8 +119,8 @@ export function introduce({ linkId, fingerprint, hello }: PeerContext, asked?: P
 
 // g[impl hint.metered]
 /**
- * Sends a message to the peer. If the peer's connection is metered, a `peers` message is first cut down to
- * the entries of this node and of the members that can be dialled.
+ * Sends a message to the peer. If the peer's connection is metered, a `peers` message is shortened first. It
+ * keeps only this node's own entry, and the entries of members that can be dialled.
  */
 export function sayToPeer({ hello, ownFingerprint }: PeerContext, { message }: PeerSay): PeerStep {
   if (message.type !== 'peers' || hello?.metered !== true) return sending({ do: 'say', event: message });
@@ -158,8 +158,8 @@ export function refuseCandidate(_context: PeerContext, { outcome }: CandidateJud
 }
 
 /**
- * Closes the link to a member that has been removed. If that member is able to verify the payload that
- * removed it, the broadcast tree has already sent it that payload.
+ * Closes the link to a member that has been removed. This step does not send the payload that removed the
+ * member. If the member is to get that payload, the broadcast tree has already sent it.
  */
 export function revoke(_context: PeerContext, { version }: PeerRevoke): PeerStep {
   return closingWith(closeCodes.revoked, revokedReason(version.seq));

@@ -27,14 +27,14 @@ export interface PublisherContext {
    */
   heard: readonly string[];
   /**
-   * The members that have named their version after a crash. Such a member may have lost a newer payload, so
-   * its word counts for less. It helps to end the publisher's wait only if every member has named its
-   * version.
+   * The members that have said which version they have, but have recently crashed. The crash may have cost
+   * them a newer payload, so their answers are not reliable. These answers end the publisher's wait for
+   * members only if all other members have answered too.
    */
   recovering: readonly string[];
   /**
-   * The newest version that any member has said it has. If the leader lacks that version, it waits for it
-   * before it publishes.
+   * The newest version that any member has claimed to have. If the leader lacks that version, the leader
+   * waits to receive it before publishing.
    */
   heardNewest: Claimed | null;
   queue: readonly PublishRequest[];
@@ -62,9 +62,9 @@ export function hasHeardEnough(context: PublisherContext): boolean {
 }
 
 /**
- * Whether every other member has said which version it has. A node that has answered and was then removed is
- * not counted. That can happen when a leader that was restored from a backup gets back a newer payload that
- * removes the node.
+ * Whether every other member has said which version it has. The answer of a node that is no longer a member
+ * is not counted. A node can lose its membership during this wait if the leader was restored from a backup,
+ * and a member sends the leader a newer payload that removes the node.
  */
 function hasHeardAll({ members, heard, recovering }: PublisherContext): boolean {
   const reported = [...heard, ...recovering].filter((fingerprint) => isListed(members, fingerprint));

@@ -72,7 +72,7 @@ export const publisherSetup = base.extend({
     hear: on('member.heard', steps.hear),
     noteSettled: take(() => changing({ settled: true, recovering: [] })),
     /**
-     * A member has claimed to have a newer payload. This stops waiting for that payload, because it may never
+     * Stops waiting for a newer payload that a member has claimed to have, because that payload may never
      * arrive.
      */
     giveUp: take(() => changing({ heardNewest: null })),

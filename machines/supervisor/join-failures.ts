@@ -24,8 +24,8 @@ export interface JoinFailure {
   readonly kind: string;
   readonly detail: string;
   /**
-   * Set if the join failed because some version does not list this node as a member. It is the `seq` of that
-   * version.
+   * Set if the join failed because this node is not a member in a peer's version. The value is the `seq` of
+   * that version.
    */
   readonly seq?: number;
   readonly isOwnAddress?: true;
@@ -65,8 +65,8 @@ export function joinRefusal(join: FailedJoin): Refusal {
   const has = (...kinds: string[]) => failures.find(({ kind }) => kinds.includes(kind));
   const named = (code: Refusal['code'], message: string): Refusal => ({ code, message, details });
   if (has('below-floor')) return named('requirements_invalid', has('below-floor')?.detail ?? '');
-  // Treat a wrong fingerprint like no answer at all. The leader's address may be a private one, which in this
-  // node's network belongs to an unrelated node.
+  // Treat a wrong fingerprint like no answer at all. The invite may give a private IP address for the leader,
+  // and in this node's network an unrelated node may have that same address.
   const isLeaderMissed = failures.every(
     ({ kind }) => silentKinds.includes(kind) || kind === 'wrong_fingerprint',
   );

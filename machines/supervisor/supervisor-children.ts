@@ -46,8 +46,8 @@ export function ofLifetime(lifetime: ChildTerms['lifetime']): Choice {
 }
 
 /**
- * Of the children that other layers have added, selects those that start and stop together with the node's
- * own actors (the services).
+ * Other layers of the program can add children to the supervisor. This selects the added children that start
+ * and stop together with the node's own long-running actors (the services).
  */
 export function besideServices({ awaitsCatchUp }: SupervisorContext): Choice {
   return ({ lifetime }) => lifetime === 'always' || (lifetime === 'caught-up' && !awaitsCatchUp);

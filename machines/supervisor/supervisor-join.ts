@@ -130,8 +130,8 @@ export function learnAddresses(
   const { membership, input } = context;
   if (membership === null) return nothing;
   const { groveId, leaderFingerprint, members, version, role } = membership;
-  // The leader accepts only addresses of members. Any other node also accepts addresses of unknown nodes,
-  // because it may have missed the version that added a new hub.
+  // The leader accepts only addresses of members. Any other node also accepts addresses of nodes that it does
+  // not know. An unknown node may be a new hub, added by a version that this node has missed.
   const rows = configuredRows(event.targets).filter(
     ({ fingerprint }) =>
       fingerprint !== input.ownFingerprint && (role !== 'leader' || isListed(members, fingerprint)),

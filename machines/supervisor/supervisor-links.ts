@@ -76,9 +76,9 @@ export function restDialling(_context: SupervisorContext): SupervisorStep {
 
 // g[impl membership.return]
 /**
- * Makes a revoked node dial only the leader, which is sure to know if the node is invited again. The pauses
- * between dials grow with each refusal. A revoked node that keeps a list of `formerMembers` dials those
- * instead.
+ * Tells the dial loop whom a revoked node may dial. Normally that is only the leader, which is sure to know
+ * if the node is invited again. But if the grove's leader can change, the node dials all the members that it
+ * knew (`formerMembers`). The pauses between dials grow with each refusal.
  */
 export function dialLeader(context: SupervisorContext): SupervisorStep {
   const members = membersToDial(context);

@@ -69,8 +69,8 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
     event: { type: 'membership.changed', membership },
   };
   // Peers may have claimed that this node was removed, and a new payload can disprove those claims. The links
-  // actor will drop the claims and tell the supervisor. But the supervisor's next state depends on them, so
-  // it drops them from its own copy right now.
+  // actor owns the list of claims, and will update it later. But the supervisor's next state depends on that
+  // list, so the supervisor drops the disproved claims from its own copy right now.
   return {
     changes: { revocationReporters: removalReportersAfter(context, membership), ...taken },
     effects: [...reports, ...spread(context, event), toPublisher],
@@ -88,8 +88,8 @@ function reportTaken(context: SupervisorContext, event: PayloadApplied): readonl
 }
 
 /**
- * A removed node keeps asking other members for a newer payload, which might undo the removal. This returns
- * whom it asks: the members of the last payload that still listed the node.
+ * A removed node keeps asking other members for a newer payload, which might undo the removal. Returns the
+ * members to ask, which are those in the last payload that still listed this node.
  */
 function formerMembersOf({ membership, revoked, formerMembers }: SupervisorContext): readonly string[] {
   return revoked ? formerMembers : (membership?.members ?? []);

@@ -7,8 +7,9 @@ import type { KeyObject } from 'node:crypto';
 type SignWithKey = (message: Uint8Array) => Buffer;
 
 /**
- * Verifies a signature. RFC 8032 allows two verification equations, which disagree on some signatures. An
- * implementation must use the one without the cofactor, so that all nodes agree.
+ * Verifies a signature. RFC 8032 allows two verification equations, one with the cofactor and one without,
+ * and they disagree on some signatures. An implementation must use the equation without the cofactor, so that
+ * all nodes accept the same signatures.
  */
 export type VerifyWithKey = (signature: Uint8Array, message: Uint8Array) => boolean;
 

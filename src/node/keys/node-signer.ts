@@ -1,9 +1,9 @@
 /**
  * Signs and verifies for the daemon and for the simulation, with libsodium or OpenSSL.
  *
- * The two libraries differ in which invalid keys they refuse. So the protocol's own checks of keys and
- * signatures run first, and all nodes reach the same result. A test compares both libraries with the pure
- * JavaScript implementation.
+ * The two libraries do not refuse the same invalid keys. So the protocol's own checks of keys and signatures
+ * run first, which makes all nodes reach the same result whichever library they use. A test compares both
+ * libraries with the pure JavaScript implementation.
  */
 import { hash, type KeyObject } from 'node:crypto';
 import type { Signer } from '../ports/signer.ts';

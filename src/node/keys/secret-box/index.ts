@@ -77,7 +77,10 @@ export function openSecretBox(dataDirectory: string): SecretBox {
   };
 }
 
-/** Reads the key in a data directory. The value is null if the key file is missing or has the wrong size. */
+/**
+ * Reads the key that encrypts the secrets in a data directory. The result's `value` is null if the key file
+ * is missing or has the wrong size.
+ */
 export function readSecretKey(dataDirectory: string): KeyResult {
   return readKey(join(dataDirectory, secretKeyFileName));
 }
@@ -117,8 +120,8 @@ function fromText(text: string): Buffer {
 }
 
 /**
- * Reads the key file. The value is null if the file is missing or has the wrong size. The file is read at
- * each use, so that a replaced key or loosened permissions are noticed at once.
+ * Reads the key file. The result's `value` is null if the file is missing or has the wrong size. The file is
+ * read at each use, so that a replaced key or loosened permissions are noticed at once.
  */
 function readKey(path: string): KeyResult {
   let descriptor: number;
