@@ -79,8 +79,8 @@ function storedView(tables: GroveTables, seq: number): Payload | null {
 }
 
 /**
- * Updates the table of this node's params, and the table `facts` with its label, to version `seq`. It runs as
- * part of the caller's transaction.
+ * Brings two tables to version `seq`: `params`, which holds this node's values, and `facts`, which holds this
+ * node's label. It runs as part of the caller's transaction.
  */
 export function followParams(tables: GroveTables, { params, facts }: FollowedRows, seq: number): void {
   const ofParams = tables.params.project(params, seq);
@@ -119,9 +119,9 @@ function followMembers(tables: GroveTables, commit: PayloadCommit): void {
     seq: version.seq,
     exposures,
   });
-  // If this payload removes the node itself, keep the labels of its peers, which mark them as members. In a
-  // grove whose leader can change, a removed node keeps asking those members for a newer payload, because a
-  // new leader may list it again.
+  // If this payload removes the node itself, keep the peers' labels in the address book, because a label
+  // marks a peer as a member. In a grove whose leader can change, a removed node keeps asking those members
+  // for a newer payload, because a new leader may list the node again.
   tables.peers.followPayload(members, revokesUs ? [] : removedFingerprints);
   tables.reports.forget(removedFingerprints);
   tables.leadingKeys.forgetDestroyed(removedFingerprints);

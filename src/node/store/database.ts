@@ -164,7 +164,10 @@ export class SqlConnection {
     this.#beforeDurable = prepare;
   }
 
-  /** Sets a function that is called when the log could not be copied into the database file. Writes go on. */
+  /**
+   * Sets a function that is called when the write-ahead log could not be copied into the database file. Such
+   * a failure then does not stop the write that triggered the copy.
+   */
   whenRewindFails(failed: (error: StoreError) => void): void {
     this.#rewindFailed = failed;
   }
@@ -251,9 +254,9 @@ export class SqlConnection {
 
   // g[impl store.log-reused]
   /**
-   * After a number of durable writes, copies the write-ahead log into the database, so that the next writes
-   * overwrite the log from its start. A file that does not grow is flushed faster. The checkpoint skips pages
-   * that another program is reading.
+   * After every `rewindAfterWrites` durable writes, copies the write-ahead log into the database file (a
+   * checkpoint). The next writes then overwrite the log from its start, which helps because a file that does
+   * not grow is flushed faster. The checkpoint skips pages that another program is reading.
    */
   #rewindLog(): void {
     if (this.#durableWrites < rewindAfterWrites || this.#database.inTransaction || this.path === ':memory:')

@@ -70,9 +70,9 @@ export const plainCells: PayloadCells = {
       },
     };
   },
-  // An uncompressed payload begins with `{`, and is searched for `trialMark`. For a compressed payload,
-  // `compressed` has recorded the answer in the size of the Brotli window: 23 bits means no trial. With that
-  // size, the stream's first byte ends in hex `D` (RFC 7932, section 9.1).
+  // An uncompressed payload begins with `{`, and is searched for `trialMark`. A compressed payload cannot be
+  // searched, so the function `compressed` chooses a Brotli window of 23 bits if the payload has no trial.
+  // With that window, the stream's first byte ends in hex `D` (RFC 7932, section 9.1).
   mayHaveTrialSql: `CASE WHEN substr(payload, 1, 1) = x'7b' THEN instr(payload, CAST('${trialMark}' AS BLOB))
     ELSE hex(substr(payload, 1, 2)) NOT LIKE '01_D' END`,
 };

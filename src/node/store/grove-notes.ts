@@ -11,7 +11,10 @@ import type { SqlConnection } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { type Writes, write } from './write-needs.ts';
 
-/** How many former labels are kept: enough to replace every machine of a full grove thirty times. */
+/**
+ * How many labels of former members are kept. That is enough to replace every machine of a full grove thirty
+ * times.
+ */
 const formerLabelsMax = 65_536;
 
 type NoteRow = { readonly name: string; readonly json: string };
@@ -19,7 +22,7 @@ type NoteRow = { readonly name: string; readonly json: string };
 export interface NotesTable
   extends Omit<NotesStore, 'keepNotes' | 'chooseLabel'>,
     Writes<'keepNotes' | 'chooseLabel'> {
-  /** This method and the next two run as part of the caller's transaction. */
+  /** Stores notes. Like `putLabels` and `clearLabels`, it runs as part of the caller's transaction. */
   put(notes: NoteChanges): void;
   putLabels(labels: readonly string[]): void;
   clearLabels(): void;
@@ -46,8 +49,8 @@ export function notesTable(connection: SqlConnection, damage: DamageReport): Not
     `DELETE FROM grove_chosen_labels WHERE id <= (SELECT max(id) FROM grove_chosen_labels) - ${formerLabelsMax}`,
   );
   /**
-   * Whether all notes are known to be readable. Until then, reading one note reads all rows, so that a
-   * damaged note is reported even if no code has asked for it yet.
+   * True once every note has been read without damage. While it is false, a request for one note reads all of
+   * them, so that a damaged note is reported even if no code has asked for it yet.
    */
   let areAllReadable = false;
   const put = (notes: NoteChanges) => {

@@ -1,4 +1,4 @@
-/** The node's tables that change with a version. */
+/** Groups the tables that are updated when the node stores a new version. */
 
 import type { PayloadCommit } from '../ports/store.ts';
 import type { Member } from '../protocol/types.ts';

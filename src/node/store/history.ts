@@ -47,8 +47,8 @@ interface VersionColumns {
 }
 
 /**
- * Besides the newest versions, the history keeps one version for each of this many recent days: the first of
- * that day. These daily versions do not count against its limits of count and size.
+ * Besides the newest versions, the history keeps the first version of each day, for this many days. These
+ * daily versions do not count against the history's limits of count and size.
  */
 const historyDays = 30;
 const dayMs = 24 * 60 * 60_000;
@@ -64,8 +64,8 @@ export interface HistoryTable
    */
   keep(commit: PayloadCommit, cell: Uint8Array, signature: Uint8Array): void;
   /**
-   * Ends the current term, when another leader's term begins with payload `untilSeq`. The new term builds on
-   * payload `sharedUpTo`, so stored payloads after that one are set aside.
+   * Ends the current leader's term, because another leader's term begins with version `untilSeq`. The new
+   * leader built on version `sharedUpTo`, so any stored versions after `sharedUpTo` are set aside.
    */
   endTerm(sharedUpTo: number, untilSeq: number): void;
   /**
@@ -79,7 +79,7 @@ export interface HistoryTable
    * when it is read.
    */
   check(): readonly number[];
-  /** Deletes all versions from this number on, and inserts this version. */
+  /** Deletes the stored versions whose number is the commit's or higher, and then inserts the commit. */
   replaceFrom(commit: PayloadCommit, cell: Uint8Array): void;
   /**
    * Deletes the oldest versions for as long as `isNeeded` returns true, even if the history is within its
@@ -100,8 +100,8 @@ export interface HistoryReading {
 }
 
 /**
- * Opens the history. `leaderKey` returns the current leader's key, which verifies every version that is not
- * recorded as signed by a former leader.
+ * Opens the history. `leaderKey` returns the current leader's key. A stored version is verified with that
+ * key, unless it is recorded as signed by a former leader.
  */
 export function historyTable(
   connection: SqlConnection,
@@ -331,8 +331,9 @@ function setAsideTable(connection: SqlConnection, reading: HistoryReading) {
     `INSERT INTO grove_set_aside (seq, hash, payload, signature, leader_key, received_at, until_seq)
      VALUES (@seq, @hash, @payload, @signature, @leaderKey, @received_at, @untilSeq) ON CONFLICT (hash) DO NOTHING`,
   );
-  // Pruning keeps the first version of each day, as it does in the history. A thief who has the leader's key
-  // can cause the whole history to be set aside, and the operator then needs a version from before the theft.
+  // When old set-aside versions are deleted, the first version of each day stays, as it does in the history.
+  // A thief who has the leader's key can cause the whole history to be set aside, and the operator then needs
+  // a version from before the theft.
   const prune = connection.prepare(
     `DELETE FROM grove_set_aside WHERE sequence IN
        (SELECT sequence FROM
@@ -405,15 +406,15 @@ function historyPruner(connection: SqlConnection) {
   const drop = connection.prepare('DELETE FROM grove_versions WHERE seq = ?');
 
   /**
-   * The running totals, or null when they have to be counted again. `versions` and `bytes` count only the
-   * rows after `retiredSeq`. Up to that number, the history has already been thinned out to one version a
-   * day.
+   * The number and size of the history's recent versions, or null when they have to be counted again. The
+   * recent versions are those after `retiredSeq`. Up to `retiredSeq`, the history has already been thinned
+   * out to one version a day.
    */
   let kept: Kept | null = null;
   /**
-   * For each term, the number of the version on which its leader built when it took over. These versions are
-   * never deleted, however old they are, because a leader needs them to work out which changes of a replaced
-   * version were lost.
+   * The numbers of the versions on which new leaders built when they took over, one for each term. These
+   * versions are never deleted, however old they are. A leader compares a replaced version with them to work
+   * out which changes were lost.
    */
   let bases: readonly (number | undefined)[] = [];
 
@@ -423,11 +424,12 @@ function historyPruner(connection: SqlConnection) {
   }
 
   /**
-   * The history keeps every recent version, but only one version a day of the older ones. This function moves
-   * the oldest of the recent versions to the older ones, and deletes it if its day already has a version.
+   * Takes the oldest version out of the history's recent versions. Beyond the recent ones, the history keeps
+   * only one version a day. So the version is deleted if an earlier one of the same day is already kept.
    *
-   * Of the versions before `firstDay`, the last one stays, because it was in force on that day. If the
-   * leader's key is stolen in a grove that seldom changes, it may be the only version from before the theft.
+   * Daily versions from before `firstDay` are deleted too, except for the newest, which was still in force on
+   * `firstDay`. If the leader's key is stolen in a grove that seldom changes, that may be the only version
+   * from before the theft.
    */
   function retire(rows: Kept, firstDay: string): void {
     const { daily } = rows;
@@ -447,8 +449,8 @@ function historyPruner(connection: SqlConnection) {
   return {
     added: ({ canonical, payload, receivedAt }: PayloadCommit, { length: bytes }: Uint8Array) => {
       const bytesMax = historyBytesMaxOf(payload?.capacity?.bytes);
-      // Also limit the number of versions by their uncompressed size, because `history` may have to
-      // decompress them all.
+      // Also limit the number of versions by their uncompressed size, because a listing of the history may
+      // have to decompress them all.
       const versionsMax = Math.min(historyVersionsMax, Math.floor(bytesMax / canonical.length));
       bases = (payload?.terms ?? []).map(({ after }) => after?.seq);
       kept = kept === null ? count() : { ...kept, versions: kept.versions + 1, bytes: kept.bytes + bytes };

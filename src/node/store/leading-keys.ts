@@ -1,6 +1,6 @@
 /**
- * `grove_leading_keys`: the keys of earlier leaders and their standbys. They are kept after the history has
- * forgotten them, because such a key may still be able to take over the grove.
+ * `grove_leading_keys`: the keys of earlier leaders and their standbys. Such a key may still be able to take
+ * over the grove, so it is kept even after the versions that named it have left the history.
  */
 import type { GroveStore, LeadingKeyRow } from '../ports/store.ts';
 import { compareTermChains, grantedTermChains, parseTermChain } from '../protocol/index.ts';
@@ -16,13 +16,13 @@ const leadingKeysMax = 512;
 
 export interface LeadingKeysTable extends Pick<GroveStore, 'leadingKeys'>, Writes<'markDestroyed'> {
   /**
-   * Stores the leader and the standbys of a payload. It is called with the last payload before the chain of
-   * leaders' terms changes.
+   * Stores the keys of a payload's leader and standbys. It is called when the term chain changes, as in a
+   * takeover, with the last payload before that change.
    */
   remember(last: Payload): void;
   /**
-   * An operator can declare that a key was destroyed. This clears that mark from keys that are now being
-   * removed from the grove again, because they were evidently still in use.
+   * Clears the mark "destroyed", which an operator can set on a key. It is called for the keys that a payload
+   * removes from the grove, because those keys were evidently still in use.
    */
   forgetDestroyed(fingerprints: readonly string[]): void;
 }

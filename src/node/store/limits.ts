@@ -1,18 +1,21 @@
 /**
- * Limits of the store alone: how many rows it keeps, and how long a statement may wait for a lock. Limits
- * shared with the protocol are in its `limits.ts`.
+ * The limits that concern only the store: how many rows it keeps, and how long a statement may wait for a
+ * lock. Limits that the protocol uses too are in `src/node/protocol/limits.ts`.
  */
 import { capacityBytesMax, payloadBytesLeaderMax, payloadBytesMax } from '../protocol/index.ts';
 
-/** How many bytes of its newest versions the history keeps, in a grove with the default capacity. */
+/**
+ * How many bytes of its newest versions the history keeps, in a grove with the default size limit for
+ * payloads.
+ */
 const historyBytesMax = 64 * 1024 * 1024;
 
 // g[impl capacity.bounds]
 /**
  * Returns the history's limit in bytes, for a grove whose payloads may have up to `capacityBytes`. A grove
  * with larger payloads keeps more bytes, because a member that is behind can be sent a patch only if its
- * version is still in the history. The limit is capped, so that the history and the versions that are kept
- * for each day fit into a backup.
+ * version is still in the history. The limit is capped, so that the history, including its daily versions,
+ * fits into a backup.
  */
 export function historyBytesMaxOf(capacityBytes = 0): number {
   return Math.min(Math.max(historyBytesMax, 48 * capacityBytes), 3 * historyBytesMax);
@@ -100,8 +103,8 @@ export function reservedBytesOf(capacityBytes = payloadBytesLeaderMax): {
 /** The write-ahead log is cut back to this size after a checkpoint. */
 export const writeAheadLogBytesMax = reservedBytesOf(capacityBytesMax).log;
 /**
- * When the log has this many pages, SQLite copies them into the database file. The node then waits for the
- * disk twice.
+ * When the write-ahead log has this many pages, SQLite copies them into the database file. During that
+ * checkpoint, the node has to wait for two flushes of the disk.
  */
 export const checkpointPages = 4_000;
 /**
@@ -114,9 +117,9 @@ export const rewindAfterWrites = 16;
 export const readAttemptsMax = 3;
 
 /**
- * How many times a starting node tries to take the directory's lock, and how long each attempt waits. If
- * `lock.pid` names no running process after the last attempt, the node gives up without saying who holds the
- * lock.
+ * How many times a starting node tries to lock the data directory (`lockAttemptsMax`), and how long each
+ * attempt waits. If `lock.pid` still names no running process after the last attempt, the node gives up, and
+ * its error cannot say which process holds the lock.
  */
 export const lockAttemptsMax = 20;
 export const lockAttemptTimeoutMs = 50;

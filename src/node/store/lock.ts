@@ -98,8 +98,8 @@ function takeExclusively(database: SqliteDatabase.Database, directory: string): 
 
 function lockedBy(pid: number | null, directory: string): StoreError {
   const who = pid === null ? 'another process' : `process ${pid}`;
-  // The lock's holder may have this process's own pid. Then either this process already runs a node in the
-  // directory, or a process in another container does, and happens to have the same pid.
+  // The pid of the lock's holder may equal this process's pid. Either this process already runs a node in the
+  // directory, or the holder runs in another container and happens to have the same pid.
   const message =
     pid === process.pid
       ? `the data directory ${directory} is in use by ${who}, and this very process already has a node there: close that node first, or keep it across hot reloads. If it has none, another container uses the directory`

@@ -14,8 +14,9 @@ interface BoundedLog {
 
 // g[impl store.log-bytes]
 /**
- * Returns the function that deletes the oldest rows. Call that function in the transaction that appended
- * rows, and pass their number. The newest row is never deleted or shortened.
+ * Returns a function that deletes the table's oldest rows when the table is over its limits. Call that
+ * function in each transaction that appends rows, with the number of appended rows. The newest row is never
+ * deleted or shortened.
  */
 export function logPruner(
   connection: Writer,
@@ -34,15 +35,15 @@ export function logPruner(
    */
   const sizes: number[] = [];
 
-  /** Records the sizes of the newest `count` rows, and returns the newest sequence. */
+  /** Records the sizes of the newest `count` rows, and returns the `sequence` of the newest row. */
   function measure(count: number): number {
     const rows = newestRows.all(Math.min(count, rowsMax));
     for (const { sequence, bytes } of rows.toReversed()) sizes[sequence % rowsMax] = bytes;
     return rows[0]?.sequence ?? 0;
   }
 
-  // Measure the existing rows now, outside any transaction. If that happened inside a write, a damaged page
-  // among the old rows would make the write fail, and that write might be a publish.
+  // Measure the existing rows now, outside any transaction. If they were first measured during a write, a
+  // damaged page among the old rows would make that write fail, and the write might be a publish.
   damage.readable(table, [rowsMax], () => 'the sizes of all rows', measure);
 
   return (appended) => {

@@ -41,8 +41,8 @@ export class LogFlush {
 
   // g[impl store.flush-failed]
   /**
-   * Whether a flush has failed. The system may then have dropped pages of the log, and will not report that
-   * again.
+   * Whether a flush has failed. The operating system may then have dropped unwritten pages of the log, and a
+   * later flush will not report that error again.
    */
   get hasFailed(): boolean {
     return this.#hasFailed;

@@ -24,8 +24,8 @@ interface MembershipColumns {
 }
 
 /**
- * The fields of the payload in force that are needed to check that a commit is for the same grove and is
- * newer.
+ * A few fields of the payload in force. They are enough to check that a new commit is for the same grove, and
+ * that it is newer.
  */
 export interface CurrentVersion extends VersionId {
   readonly groveId: string;
@@ -185,7 +185,9 @@ function membershipDetails(connection: SqlConnection) {
        WHERE leader_key IS NOT excluded.leader_key OR revoked_at_seq IS NOT excluded.revoked_at_seq
          OR line IS NOT excluded.line`,
   );
-  /** The values that were written last, or null if they are not known. */
+  /**
+   * Caches the row as it was last written, so that an unchanged row is not written again. Null if unknown.
+   */
   let written: { leaderKey: string; revokedAtSeq: number | null; line: string | null } | null = null;
 
   return {

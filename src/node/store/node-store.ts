@@ -40,8 +40,8 @@ export interface StoreExtension<Tables extends object = object> {
    */
   recoveryState(store: NodeStore & Tables, own: LocalState): LocalState;
   /**
-   * Returns, as JSON, the extension's urgent fields in the given recovery state. When one of them changes,
-   * the recovery file is written at once.
+   * Picks the extension's urgent fields from a recovery state, as JSON. When one of them changes, the
+   * recovery file is written at once, without waiting for the rate limit.
    */
   decisionsIn(recoveryState: LocalState): unknown;
   /**
@@ -68,7 +68,10 @@ export interface OpenDatabase extends Connections {
   readonly notes: NotesAccess;
 }
 
-/** Describes how far the rows of a database can be trusted. */
+/**
+ * Tells an extension how far it can trust the rows of a database that is being restored from the recovery
+ * file.
+ */
 export interface SavedRows {
   /** The current time, in RFC 3339 UTC. */
   readonly at: string;

@@ -32,13 +32,13 @@ export function openSqlite(
 }
 
 /**
- * Returns advice for the operator when the native binary does not load. better-sqlite3 ships binaries for the
- * usual systems, but prefers one that was compiled on this machine, so building it there helps.
+ * Returns advice for the operator when the native binary does not load. The usual advice is to compile the
+ * binary on this machine, because better-sqlite3 prefers a local build to the prebuilt ones that it ships.
  */
 function cure(): string {
   const directory = dirname(createRequire(import.meta.url).resolve('better-sqlite3/package.json'));
-  // The binary cannot be built from the Debian package or the archive, which carry neither SQLite's sources
-  // nor npm.
+  // Grove's Debian package and archive include neither SQLite's sources nor npm, so an installation from them
+  // cannot compile the binary.
   if (!existsSync(join(directory, 'deps'))) return "install Grove's package or archive again";
   return `build it with \`cd '${directory.replaceAll("'", "'\\''")}' && npm run build-release\``;
 }

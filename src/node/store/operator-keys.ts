@@ -39,8 +39,8 @@ export interface OperatorKeyStore {
   setUnconfirmed(fingerprints: readonly string[]): void;
   makings(): readonly Making[];
   /**
-   * Replaces the records of which operator key created each token or authorised each key. The write is on the
-   * disk when this returns.
+   * Replaces the records that say, for each token and each key, which operator key created or authorised it.
+   * The write is on the disk when this returns.
    */
   setMakings(makings: readonly Making[]): void;
 }

@@ -1,8 +1,8 @@
 /**
- * Checks the stored grove when a database is opened: the payload in force, the history, and the table of
- * params. The payload in force is stored twice, so if it is damaged, it is replaced by its copy in the
- * history. If that is damaged too, the newest version with a valid signature is used, and other members then
- * send any newer version.
+ * Checks and repairs the stored grove when a database is opened: the payload in force, the history, and the
+ * table of params. A damaged payload in force is replaced by its copy in the history. If the copy is damaged
+ * too, the node falls back to its newest version with a valid signature, and gets newer versions from other
+ * members.
  */
 
 import type { GroveRepair, PayloadCommit, StoredVersion } from '../ports/store.ts';
@@ -79,7 +79,7 @@ export function repairGrove(
     if (lost !== null) keepLostNumber(tables, payload, lost);
     if (isGroveLevel) followParams(tables, { params: paramRows(payload) }, version.seq);
   });
-  // Reading a repaired version removes it from the damage report.
+  // Read each version that was damaged once more. A successful read takes it off the list of damaged rows.
   for (const seq of damagedSeqs) tables.history.payloadAt(seq);
   return { parts, seq: version.seq, lostSeq: lost?.seq ?? null };
 }
@@ -92,12 +92,12 @@ export function repairGrove(
 function forgetDamagedKey(tables: GroveTables, { leaderFingerprint }: CurrentVersion): void {
   const key = tables.membership.leaderKey();
   if (key === null || fingerprintOfKey(key) === leaderFingerprint) return;
-  // If the key still verifies the payload, keep it. The damage is then in the stored fingerprint, not in the
-  // key.
+  // The key and the stored fingerprint do not match, so one of them is damaged. If the key still verifies the
+  // payload, the fingerprint is the damaged one, and the key is kept.
   if (currentPayload(tables) === null) tables.membership.forgetKey();
 }
 
-/** The payload of the membership; null when it is damaged. */
+/** Reads the stored payload in force. Returns null if it is damaged. */
 function currentPayload(tables: GroveTables): StoredVersion | null {
   try {
     const membership = tables.membership.membership();
@@ -138,7 +138,10 @@ function isProjected(rows: readonly Param[], params: readonly Param[]): boolean 
   );
 }
 
-/** The version that was in force and is damaged; null when the stored sequence number is damaged as well. */
+/**
+ * Identifies the version that was in force before its payload was damaged, from the columns stored beside the
+ * payload. Returns null if those columns look damaged too.
+ */
 function lostVersion({ seq, termChain }: CurrentVersion, base: VersionId): VersionId | null {
   if (parseTermChain(termChain) === null) return null;
   const lost = versionFrom(termChain, seq);
@@ -175,8 +178,8 @@ function commitOf(
 }
 
 /**
- * Stores the number of the lost version as the highest one seen (the floor). If this node leads, it then does
- * not sign another version with that number.
+ * After the payload in force was lost to damage, stores its number as the floor, which is the highest number
+ * that the node has seen. So if this node leads, it does not sign a second version with that number.
  */
 function keepLostNumber(tables: GroveTables, payload: Payload, lost: VersionId): void {
   const [beginner = payload.leader_fp] = beginnersOf(payload.leader_fp, payload);

@@ -9,8 +9,8 @@ import type { SqlConnection } from './database.ts';
 import { damagedRow } from './encoding.ts';
 
 /**
- * Each state has its own limit of rows. Otherwise members' unverified reports of replaced payloads could push
- * out the rows that the leader has verified.
+ * The most rows that the table keeps in each state. The states have separate limits, so that members'
+ * unverified reports (`claimed`) cannot push out the losses that the leader has verified (`undone`).
  */
 const rowsMax: { readonly [State in ReplacedState]: number } = {
   doubted: 16,

@@ -56,8 +56,9 @@ export function toStoreError(error: unknown, path: string): unknown {
 }
 
 /**
- * Recognises SQLite's errors by name and not with `instanceof`. The native binary is loaded once per process,
- * and throws errors of the class from the first JavaScript context (such as a test's sandbox) that loaded it.
+ * Recognises SQLite's errors by their name, because `instanceof` is unreliable here. A process can have
+ * several JavaScript contexts, such as the sandboxes of tests, each with its own error class. The native
+ * binary is loaded only once, and always throws the class of the context that loaded it.
  */
 export function isSqliteError(error: unknown): error is Error & { readonly code: string } {
   return isError(error) && error.name === 'SqliteError';
@@ -72,8 +73,8 @@ export function isReadError({ details }: StoreError): boolean {
 }
 
 /**
- * Whether the error is damage or a read error. Inside a statement SQLite reports a read error as damage, so
- * only a second reading tells the two apart.
+ * Whether the error reports a damaged database or a failed read from the disk. While a statement runs, SQLite
+ * reports a failed read as damage, so the caller has to read again to tell the two apart.
  */
 export function mayBeDamage(error: unknown): error is StoreError {
   return error instanceof StoreError && (error.code === 'corrupt' || isReadError(error));
@@ -81,9 +82,8 @@ export function mayBeDamage(error: unknown): error is StoreError {
 
 // g[impl healing.read-errors]
 /**
- * Runs a step, and repeats it a few times if it fails with damage or a read error. If all attempts fail and
- * one of them had a read error, the read error is thrown, because it is then not proven that the database is
- * damaged.
+ * Runs a step, and tries it a few more times if it fails with damage or with a read error. If every attempt
+ * fails and at least one had a read error, this throws the read error, because the database may be sound.
  */
 export function withRereads<Result>(step: () => Result): Result {
   let readError: StoreError | null = null;

@@ -26,8 +26,8 @@ export type WriteNeed =
 type Method = (...given: never[]) => unknown;
 
 /**
- * This is a type alias, because the declaration files of other modules could not name an interface that is
- * not exported.
+ * The mark that `write` and `reads` add to a method. It is a type alias and not an interface, because the
+ * declaration files of other modules could not name an interface that is not exported.
  */
 type Declaration = { readonly needs: readonly WriteNeed[] };
 
@@ -42,7 +42,7 @@ export type Declared<Table> = {
 export type Writes<Name extends keyof GroveStore> = Declared<Pick<GroveStore, Name>>;
 
 /**
- * Makes it a type error to pass a method without a result to `reads`, because such a method can only be a
+ * Makes it a type error to pass `reads` a method that returns nothing, because such a method can only be a
  * write.
  */
 type WithResults<Table> = {

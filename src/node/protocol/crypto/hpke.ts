@@ -28,7 +28,7 @@ export interface Sealing {
 }
 
 interface OneTimeAgreement {
-  /** The public half of the key pair. */
+  /** The public half of the one-time key pair, which is sent with the message. */
   readonly sent: Uint8Array;
   /** The secret that the one-time private key shares with the recipient's public key. */
   readonly shared: Uint8Array;
@@ -81,9 +81,9 @@ export function pureSealing(ephemeral: () => Uint8Array): Sealing {
 }
 
 /**
- * Encrypts a message, and returns the ephemeral public key followed by the ciphertext, or null if the
- * recipient's key is of small order. `sealing` is a crypto library, or 32 fresh random bytes for the
- * implementation in this file.
+ * Encrypts a message, and returns the ephemeral public key followed by the ciphertext. Returns null if the
+ * recipient's key is of small order. `sealing` is either a crypto library, or 32 fresh random bytes. Given
+ * bytes, this uses the plain JavaScript implementation in this file.
  */
 export function hpkeSeal(
   recipient: Uint8Array,
@@ -168,7 +168,7 @@ function labeledKdf(mac: Hmac, id: Uint8Array) {
   return {
     extract: (salt: Uint8Array, label: string, input: Uint8Array) =>
       mac(salt, concatBytes(version, id, encoder.encode(label), input)),
-    /** Expands to at most 32 bytes, because only the first block of HKDF-Expand is computed. */
+    /** `length` must be at most 32 bytes, because only the first block of HKDF-Expand is computed. */
     expand: (key: Uint8Array, label: string, info: Uint8Array, length: number) => {
       const labeled = concatBytes(Uint8Array.of(0, length), version, id, encoder.encode(label), info);
       return mac(key, concatBytes(labeled, Uint8Array.of(1))).subarray(0, length);

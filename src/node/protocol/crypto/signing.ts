@@ -51,7 +51,10 @@ export interface PayloadDigest {
 
 const prefixes = new Map<SignatureDomain, Uint8Array>();
 
-/** Maps canonical bytes to the larger buffer that holds them with their domain in front. */
+/**
+ * Maps a payload's canonical bytes to a larger buffer that has the signature domain followed by those bytes.
+ * `joinCanonical` fills it, so that hashing and signing need no copy.
+ */
 const withDomain = new WeakMap<Uint8Array, Uint8Array>();
 
 /**
@@ -79,7 +82,7 @@ export function signedBytes(domain: SignatureDomain, canonical: Uint8Array): Uin
 let latest: PayloadDigest | null = null;
 
 // g[impl payload.hash]
-/** The payload hash of canonical bytes. */
+/** Returns a payload's hash: the SHA-256 of the signature domain followed by the canonical bytes. */
 export function payloadHash(
   canonical: Uint8Array,
   sha256: (bytes: Uint8Array) => string = sha256Hex,

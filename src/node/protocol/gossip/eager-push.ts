@@ -64,9 +64,9 @@ export function settleFork(turn: Turn, linkId: string, version: VersionId): void
 
 // g[impl gossip.revocation]
 /**
- * Sends a peer the payload that removes it from the grove. Normally this happens only if the peer has the
- * payload just before that one, or is receiving it. A peer that was removed before the link opened
- * (`isFormer`) gets its removal even if it is further behind.
+ * Sends a peer the payload that removes it from the grove. Normally it is sent only if the peer has the
+ * preceding version, or has just been sent that version. A peer that had already been removed when the link
+ * opened (`isFormer`) gets the payload even if it is further behind.
  */
 export function sendRemoval(turn: Turn, linkId: string, version: VersionId, isFormer: boolean): void {
   const link = turn.link(linkId);
@@ -136,8 +136,9 @@ function baseFor({ readsPatches, theirs, sent }: TreeLink, version: VersionId): 
 }
 
 /**
- * Whether the peer relies on this link for its payloads, which requires an eager link. For long payloads that
- * is not enough: they are only announced, unless the link was grafted or has carried a payload before.
+ * Whether the peer gets its payloads over this link. The link has to be eager. While payloads are long, the
+ * link must also have been grafted or have carried a payload before, because otherwise long payloads are only
+ * announced over it.
  */
 export function feedsPeer(turn: Turn, { theyWant, grafted, sent }: TreeLink): boolean {
   return theyWant === 'version' && (!hasLongPayloads(turn.state) || grafted || sent !== null);
@@ -154,7 +155,7 @@ function isFirstToHave({ claim, links }: TreeState): boolean {
 
 // g[impl leader.recovery]
 /**
- * Whether this node is the leader, and is getting back from a member a payload that it once published and has
+ * Whether this node is the leader, and a member is returning a payload that the leader once published and has
  * since lost. The leader does not forward such a payload at once. It stores the payload first, and sends it
  * on with the next round of announcements.
  */

@@ -41,7 +41,9 @@ export interface RouteView {
    */
   readonly waiting: number;
   readonly unconfirmed: number;
-  /** How many members' current reports reached this node through another member. */
+  /**
+   * How many current reports reached this node through a relaying member, and not directly from their author.
+   */
   readonly relayed: number;
   readonly links: readonly {
     readonly linkId: string;
@@ -53,7 +55,7 @@ export interface RouteView {
     readonly rank: number | null;
     readonly isNextHop: boolean;
     readonly isSilent: boolean;
-    /** The peer hands its own reports to this node. */
+    /** The peer sends its own reports to this node, as their first hop towards the leader. */
     readonly reportsHere: boolean;
   }[];
 }
@@ -91,8 +93,8 @@ export function routeViewOf(relay: RelayState, holdings?: Holdings): RouteView {
   const informed = new Set(informedLinks(relay));
   const handed = relay.routing.handed.filter(({ age }) => age !== 'late');
   // Count only the reports that currently pass through this node. A member keeps every report that it once
-  // relayed, even if the author has chosen another route since. So it ignores reports about an older version
-  // than the one in its own report.
+  // relayed, even if the author has since chosen another route. To leave those out, a member ignores reports
+  // that name an older version than its own report does.
   const seqMin = isLeading(relay) ? 0 : (relay.known.get(relay.fingerprint)?.report.seq ?? 0);
   const passing = relay.known.filter((author, { report }) => author !== leader && report.seq >= seqMin);
   return {

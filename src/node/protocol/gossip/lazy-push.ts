@@ -12,22 +12,22 @@ import { isStaying, sameVersion, type TreeLink, type TreeState, treeTimes } from
 import { hasLongPayloads, noVersion, type Turn } from './tree-turn.ts';
 
 /**
- * During a burst, a round of announcements normally skips some links. This is how many rounds skip none after
- * the tree was repaired (`repair`), and after a known peer has reconnected (`relink`). The second number is
- * higher, because a reconnection is a sign that more links may break.
+ * During a burst of payloads, a round of announcements normally skips some links. But for a number of rounds
+ * after the tree was repaired (`repair`) or a known peer has reconnected (`relink`), no link is skipped. The
+ * number for `relink` is higher, because a reconnection is a sign that more links may break.
  */
 export const fullRoundsAfter = { repair: 2, relink: 12 };
 
 /**
  * During a burst of payloads, a round of announcements covers at most this many links, unless the tree has
- * just been repaired. With fewer links, the members behind a crashed node would need more than log2(n) + 2
- * network latencies to get a payload.
+ * just been repaired. With a lower limit, members that got their payloads through a crashed node would wait
+ * more than log2(n) + 2 network latencies for a payload, in a grove of n members.
  */
 const steadyLinksMax = 4;
 
 /**
- * After this many rounds of announcements without a repair of the tree, the delay doubles with each further
- * round.
+ * Once the tree has needed no repair for this many rounds of announcements, the delay between rounds doubles
+ * with each further round.
  */
 const quietRoundsMin = 12;
 
@@ -44,7 +44,8 @@ const quietRoundsMax = quietRoundsMin + Math.ceil(Math.log2(treeTimes.announceMa
 const calmRoundsApart = 4;
 
 /**
- * If a peer's last announcement is more than this many versions old, the peer is assumed to announce seldom.
+ * If the last version that a peer announced is more than this many versions behind the newest, the peer is
+ * assumed to send announcements only rarely.
  */
 const silentVersions = 4;
 
@@ -113,9 +114,9 @@ export function announceAtRest(turn: Turn): void {
 
 // g[impl gossip.burst]
 /**
- * When payloads stop arriving, either the burst has ended or this node's eager link has stopped delivering.
+ * When payloads stop arriving, either the leader has stopped publishing or this node's eager link has failed.
  * To find out which, this repeats the last announcement to one lazy peer, which answers if it has a newer
- * version. That is unnecessary if a suitable peer was just sent an announcement anyway (`justAnnounced`).
+ * version. It sends nothing if such a peer has just been sent an announcement anyway (`justAnnounced`).
  */
 function probe(turn: Turn, justAnnounced: readonly TreeLink[]): void {
   const { links, newest, isInBurst } = turn.state;
@@ -124,9 +125,9 @@ function probe(turn: Turn, justAnnounced: readonly TreeLink[]): void {
   if (!isInBurst || justAnnounced.some(hasOtherSource)) return;
   const lazy = links.filter(hasOtherSource);
   const silent = lazy.find(({ theirs }) => theirs.seq < newest.version.seq - silentVersions);
-  // Prefer a peer that has been silent for several versions. But in a tree that has long been stable,
-  // announcements are so rare that even a peer that announced recently may skip this node for many seconds.
-  // Then any lazy peer is worth asking.
+  // Prefer to ask a peer that has announced nothing for several versions. If there is none and the tree has
+  // long been stable, ask any lazy peer. Announcements are then so rare that even a peer that announced
+  // recently may send this node nothing for many seconds.
   const probed = silent ?? (isCalm(turn.state) ? lazy[0] : undefined);
   if (probed !== undefined) sayHello(turn, probed.linkId);
 }
@@ -153,8 +154,9 @@ function unannouncedLinks(turn: Turn): readonly TreeLink[] {
 
 // g[impl gossip.burst]
 /**
- * Whether the peer is more than one version behind this node while the rounds of announcements are skipping
- * links, as they do in a burst. Such a peer might otherwise wait a long time for an announcement.
+ * Whether the peer seems to have been left out by the rounds of announcements, which skip links during a
+ * burst of payloads. That is assumed if links are being skipped, and the peer is more than one version behind
+ * this node.
  */
 export function wasLeftOut(turn: Turn, { theirs }: TreeLink): boolean {
   const { claim, isInBurst } = turn.state;
@@ -209,9 +211,9 @@ export function sayHello(turn: Turn, linkId: string): void {
 
 // g[impl gossip.one-copy]
 /**
- * Whether a hello that asks for an eager link would cause a second copy of a long payload. That happens if
- * this peer is ahead, and this node has already requested the payload from another peer. This peer would take
- * the hello as a request too.
+ * Whether sending this peer a hello that asks for an eager link would fetch a second copy of a long payload.
+ * A peer that has a newer payload takes such a hello as a request for it. So the result is true if this node
+ * has already requested the payload from another peer.
  */
 function wouldSendCopy(turn: Turn, link: TreeLink): boolean {
   const asked = turn.state.search?.asked?.linkId;
@@ -221,13 +223,14 @@ function wouldSendCopy(turn: Turn, link: TreeLink): boolean {
 
 /**
  * Whether the tree has needed no repair for so long that announcements may be delayed. They are never delayed
- * while payloads are long, because a new link gets a long payload only after an announcement.
+ * while payloads are long (above `announceFirstBytes`), because a new link gets a long payload only after an
+ * announcement.
  */
 function isCalm(state: TreeState): boolean {
   return state.quietRounds > quietRoundsMin && !hasLongPayloads(state);
 }
 
-/** Returns how many links a round announces over, or null if it announces over all links that are due. */
+/** Returns the most links that the next round of announcements may cover, or null if there is no limit. */
 function roundLinksMax(state: TreeState, isInBurst: boolean): number | null {
   const { quietRounds, fullRounds } = state;
   if (!isInBurst || fullRounds > 0) return null;

@@ -75,9 +75,9 @@ export function hearHello(turn: Turn, linkId: string, hello: HelloMessage): void
     turn.edit(link).sent = null;
     if (isLater(turn.state.newest.version, link.theirs)) sendNewest(turn, linkId);
   } else if (asksAgain(turn, link, hello)) {
-    // The peer seems to lack a payload that it was sent, but its hello may have been written before the
-    // payload arrived. So only announce the payload again. If the peer's answer still shows the older
-    // version, the payload is sent again.
+    // The peer's hello names an older version than the payload that this node has sent it. But the hello and
+    // the payload may have crossed on the way, so only announce the payload for now. If the peer's answer
+    // still names the older version, the payload is sent again.
     sayHello(turn, linkId);
     turn.update(linkId, { sent: null });
   } else if (shouldSend(turn, link, 'hello')) sendNewest(turn, linkId);
@@ -101,10 +101,9 @@ function noteHello(turn: Turn, linkId: string, hello: HelloMessage): TreeLink | 
   const link = turn.link(linkId);
   if (link === undefined) return null;
   const claimed = versionFrom(hello.line, hello.our_seq, hello.our_payload_hash);
-  // Decide whether a hello that asks for an eager link counts as a graft. It does if the link was lazy until
-  // now, because the peer is then requesting a payload that was announced to it. It also does if the hello
-  // names the same version as the peer's previous hello, because the peer sends such a hello only after
-  // losing the link that brought its payloads.
+  // Decide whether a hello that asks for an eager link counts as a graft. It does in two cases. If the link
+  // was lazy until now, the peer is requesting a payload that was announced to it. If the hello names the
+  // same version as the peer's previous hello, the peer has lost the link that brought its payloads.
   const isGraft = link.theyWant === 'hello' || (link.boot !== null && link.claimedSeq === claimed.seq);
   const noted = turn.edit(link);
   noted.boot = hello.nonce;
@@ -147,8 +146,8 @@ export function forgetClosedLink(turn: Turn, linkId: string): void {
     noteRepair(turn);
     const staying = links.filter(isStaying);
     const twin = staying.find(({ fingerprint }) => fingerprint === gone.fingerprint);
-    // Prefer to graft a link whose peer does not get its payloads from this node. A peer that does would have
-    // nothing new to deliver.
+    // Prefer to graft a link whose peer gets its payloads from elsewhere. A peer that gets them from this
+    // node would have nothing new to deliver.
     const other = twin ?? staying.find((link) => !feedsPeer(turn, link)) ?? staying[0];
     turn.change({ source: twin?.linkId ?? null });
     if (other !== undefined) graft(turn, other.linkId);

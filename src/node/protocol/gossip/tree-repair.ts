@@ -121,9 +121,9 @@ export function prune(turn: Turn, linkId: string, seq: number): void {
   const link = turn.link(linkId);
   if (link === undefined) return;
   const twins = links.filter(({ fingerprint }) => fingerprint === link.fingerprint);
-  // The peer has this payload, so record that on all links to the same process, and not only on this link.
-  // This link may be a duplicate that closes soon. The remaining link would never get the information,
-  // because neither side announces a payload that both have sent.
+  // The peer evidently has this payload. Record that on every link to the peer's process, because this link
+  // may be a duplicate that closes soon. No hello would bring the news over the remaining link, because two
+  // nodes that have sent each other a payload do not announce it as well.
   if (seq === newest.version.seq)
     for (const twin of twins) if (twin.boot === link.boot) turn.noteHeld(twin.linkId, newest.version);
   // Never prune the link over which the next payload is expected. Do not prune while there are two links to
@@ -183,10 +183,12 @@ function wantLater(turn: Turn, linkId: string, push: PushMode): void {
 
 // g[impl gossip.swap]
 /**
- * Finds a link that seems quicker than the eager link, because it announced the payload before the payload
- * arrived. If this node grafted a link to request the payload, only that link is considered. Otherwise the
- * result is the first lazy link that announced the payload. An eager link that was never grafted does not
- * count, because it would merely announce the next long payload again instead of sending it.
+ * Finds a link that seems quicker than the one that delivered the payload, because its announcement came
+ * before the delivery. If this node grafted a link to request the payload, only the grafted link is
+ * considered. Otherwise the result is the first lazy link that announced the payload.
+ *
+ * An eager link that announced the payload but was never grafted does not count. It would only announce the
+ * next long payload too, instead of sending it.
  */
 function nearerThanSender({ asked, announcers }: Search, arrived: VersionId): Announcer | undefined {
   const ways: readonly Coming[] = asked === null ? ['over-another'] : ['over-another', 'over-either'];

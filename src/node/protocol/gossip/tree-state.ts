@@ -46,7 +46,7 @@ export interface TreeLink {
   readonly isModeUnsent: boolean;
   /** This node asked for a lazy link, with announcements only, when the link opened. */
   readonly beganLazy: boolean;
-  /** The peer grafted the link, which makes it eager for payloads of any length. */
+  /** The peer has grafted the link, so even long payloads are sent over it without being announced first. */
   readonly grafted: boolean;
   readonly readsPatches: boolean;
   /** The last patch could not be applied, so the peer has to send the next payload whole. */
@@ -125,15 +125,15 @@ export interface TreeState {
    * ahead. It does not request them when a peer announces them.
    */
   readonly refused: readonly string[];
-  /** Rounds of announcements since a link had to be grafted, pruned or replaced. */
+  /** How many rounds of announcements have passed since a link last had to be grafted, pruned or replaced. */
   readonly quietRounds: number;
   /** How many of the next rounds announce over every link, even in a burst. */
   readonly fullRounds: number;
   /** True while a round of announcements is scheduled. */
   readonly announcing: boolean;
   /**
-   * The last scheduled round of announcements is part of a burst, which means that its payload followed the
-   * previous one without a pause (see `isRested`).
+   * True if payloads are arriving in a burst. That is, the payload of the last scheduled round of
+   * announcements followed the previous payload without a pause (see `isRested`).
    */
   readonly isInBurst: boolean;
   /**
@@ -170,14 +170,14 @@ export type TreeEvent =
   | { readonly type: 'link.gone'; readonly linkId: string }
   /** The dial loop has more links than it wants, and proposes closing the links to this peer. */
   | { readonly type: 'link.surplus'; readonly fingerprint: string }
-  /** The payload in force removes the peer. */
+  /** The payload in force removes this link's peer from the grove. */
   | {
       readonly type: 'link.revoked';
       readonly linkId: string;
       readonly version: VersionId;
       /**
-       * The peer was removed before the link opened. It is then sent the payload that removed it, unless it
-       * already has that payload or a later one.
+       * The peer had already been removed when the link opened. It is sent the payload that removed it,
+       * unless it has that payload or a later one.
        */
       readonly isFormer?: boolean;
     }
@@ -258,8 +258,8 @@ export const treeTimes = {
    */
   rest: 1_500,
   /**
-   * The delay between the end of a burst (see `rest`) and a last announcement of the stored payload. That
-   * announcement goes even to the peers that already have the payload.
+   * The delay between the end of a burst of payloads (see `rest`) and a final announcement of the stored
+   * payload. The final announcement goes even to the peers that already have the payload.
    */
   tellAll: 3_000,
   /**

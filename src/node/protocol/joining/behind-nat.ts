@@ -22,8 +22,8 @@ export function isPrivateAddress(text: string): boolean {
 
 /**
  * Whether an inbound link from `source` may have passed through a NAT mapping that this node opened with an
- * earlier dial. For example, a hub that has restarted can reach the node through such a mapping. So the link
- * does not prove that others can dial this node.
+ * earlier dial. For example, a hub that has restarted can reach the node through such a mapping. If the
+ * result is true, the link does not prove that other nodes can dial this one.
  */
 export function mayHavePassedNat(source: string, ownAddresses: readonly string[]): boolean {
   return !isPrivateAddress(source) && ownAddresses.every(isPrivateAddress);

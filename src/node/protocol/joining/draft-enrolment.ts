@@ -10,12 +10,12 @@ const fallbackLabel = 'node';
 
 // g[impl enrolment.labels] g[impl enrolment.together]
 /**
- * Returns the members with the newcomers added. Newcomers beyond `membersMax` are left out, and those that
- * are already members keep their label.
+ * Returns the list of members with the newcomers added. Newcomers beyond `membersMax` are left out. A
+ * newcomer that is already a member keeps its label.
  *
- * `reserved` has the names that a new label must avoid: those of groups, and the labels of former members.
- * `skipsGaps` says that this list may be incomplete. A numbered label such as `clinic-7` then gets a number
- * above the highest one in use, because a gap may have belonged to a former member.
+ * `reserved` has the names that a new label must avoid: the names of groups, and the labels of former
+ * members. `skipsGaps` says that `reserved` may be incomplete. A numbered label such as `clinic-7` then gets
+ * a number above the highest one in use, because an unused lower number may have belonged to a former member.
  */
 export function withNewcomers(
   members: readonly Member[],

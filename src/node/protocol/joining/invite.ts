@@ -34,8 +34,8 @@ export interface Invite {
    */
   readonly recovery_key?: string;
   /**
-   * The leader will dial the invited node, which accepts that link while it joins. A token never has this
-   * field.
+   * Set if the leader will dial the invited node, which then accepts the leader's link while it joins. The
+   * invite inside a token never has this field.
    */
   readonly leader_dials?: true;
 }
@@ -152,7 +152,8 @@ function lengthOfObject(text: string): number | null {
   let isText = false;
   for (const [index, byte] of bytes.entries()) {
     const character = String.fromCharCode(byte);
-    // Addresses, fingerprints and ids contain no quotes, so no string in an invite has an escape.
+    // Every quote begins or ends a string. There are no escaped quotes to handle, because an invite's
+    // addresses, fingerprints and ids contain none.
     if (character === '"') isText = !isText;
     else if (!isText && character === '{') depth += 1;
     else if (!isText && character === '}') depth -= 1;
@@ -238,8 +239,8 @@ function invitersFromJson(list: Json | undefined): readonly PeerTarget[] | null 
 }
 
 /**
- * Checks an invite that is encoded as text. Such an invite must have an IP address, because releases that do
- * not support host names could not use it otherwise.
+ * Checks an invite in its text form. It must have at least one IP address, so that older releases, which do
+ * not support host names, can use it too.
  */
 function checkWritten(invite: Invite): InviteResult {
   if (invite.inviters.length > 0) return check(invite);

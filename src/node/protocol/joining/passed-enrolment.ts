@@ -86,7 +86,7 @@ export function signAnswer(answer: string, sealed: string, leader: Signing): Sig
 }
 
 // g[impl enrolment.sealed]
-/** Whether the leader gave this answer to this very request. */
+/** Whether the leader signed this answer, and signed it for the encrypted request `sealed`. */
 export function isAnswerTo(
   { answer, signature }: SignedAnswer,
   sealed: string,

@@ -11,21 +11,21 @@ export interface RejoinRoute {
   readonly groveId: string;
   readonly isRevoked: boolean;
   /**
-   * The fingerprint that the node trusts when it rejoins. Normally this is the grove's first leader, because
-   * every later leader can be verified from that key. After a takeover with the recovery key, it is the
-   * current leader.
+   * The fingerprint of the leader that the node trusts when it rejoins. Normally this is the grove's first
+   * leader, because every later leader can be verified from that leader's key. After a takeover with the
+   * recovery key, it is the current leader.
    */
   readonly leaderFingerprint: string;
   readonly leaderKey: string | null;
   readonly recoveryKey: string | null;
   /**
-   * The fingerprint of the grove's founder, or of the recovery key after a recovery. Together with `groveId`,
-   * it identifies the grove's `GroveFloor`.
+   * The fingerprint of the grove's founder. After a takeover with the recovery key, it is that key's
+   * fingerprint. Together with `groveId`, it identifies the grove when its floor (`GroveFloor`) is stored.
    */
   readonly beginner: string;
   /**
-   * The newest version that the node has stored. `line` is that version's term chain. The field has this name
-   * because the recovery file uses it.
+   * The newest version that the node has stored. `line` is that version's term chain, under the name that
+   * existing recovery files use.
    */
   readonly confirmed: { readonly seq: number; readonly line?: string; readonly createdAt: string };
   /** The members to dial, best first. */
@@ -40,7 +40,7 @@ export interface RejoinRoute {
    * lacks this field.
    */
   readonly hasPeers?: boolean;
-  /** The version of the backup, if the node was restored from one. */
+  /** If the node was restored from a backup, the number of the version in that backup. */
   readonly backupSeq?: number;
 }
 

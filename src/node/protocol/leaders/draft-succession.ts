@@ -36,7 +36,10 @@ export interface TermsSigner extends GrantSigner {
   verify(signature: string, message: Uint8Array, publicKey: string): boolean;
 }
 
-/** The leader and the fields about terms after the change, or null if nothing changes. */
+/**
+ * The result of a drafted change: the payload's new leader and its new fields about terms. Null if nothing
+ * changes.
+ */
 type SuccessionDraft = { readonly leader_fp: string; readonly succession: Succession } | null;
 type SuccessionResult = Result<SuccessionDraft, Refusal>;
 
@@ -177,9 +180,9 @@ function nameRecoveryKey(current: Payload, key: string, signer: TermsSigner): Su
 }
 
 /**
- * Adds the recovery key, and replaces all grants with new ones. A standby that has not learned of the key may
- * take over with its old grant, and members that know the key refuse that standby's payloads. If the old
- * grant stayed valid, those payloads would nevertheless rank as the newest.
+ * Adds the recovery key to the payload, and replaces all grants with new ones. The old grants must end
+ * because a standby that has missed this payload could take over with one. Members that know the recovery key
+ * would refuse that standby's payloads, and yet those payloads would rank as the newest.
  */
 function withRecoveryKey(current: Payload, key: string, signer: TermsSigner): Succession {
   return { ...reissued(current, current.standby ?? [], signer), recovery_key: key };
@@ -196,8 +199,8 @@ function takeOver(
     const wrong = recoveryProblem(current, own, recovery, signer);
     if (wrong !== null) return wrong;
     // g[impl recovery.standbys]
-    // A recovery keeps the standbys only if this node is the leader that named them. Another leader's key may
-    // have been stolen, and be the very reason for this recovery.
+    // A recovery keeps the standbys only if this node is the leader that named them. If another leader named
+    // them, they are not trusted, because the theft of that leader's key may be the reason for this recovery.
     const standby = current.leader_fp === own ? (current.standby ?? []) : [];
     return recover({ ...current, standby }, recovery, after ?? baseOf(current), signer);
   }
@@ -249,8 +252,9 @@ function takeBackHandOver(current: Payload, signer: TermsSigner, now: number): S
   const [first] = current.standby ?? [];
   if (current.now !== true || first === undefined) return { ok: true, value: null };
   const until = (parseTimestamp(current.created_at) ?? 0) + handOverMs;
-  // A hand-over can be withdrawn only after `handOverMs`. But if it is dated in the future, the clock has
-  // been set back. Skip the wait in that case, so that it never lasts longer than `handOverMs`.
+  // A hand-over can be withdrawn only after `handOverMs`. But a hand-over that is dated in the future shows
+  // that the clock has been set back. It can be withdrawn at once, so that the wait never exceeds
+  // `handOverMs`.
   if (now < until && now >= until - handOverMs) {
     return refuse(
       'operation_in_progress',

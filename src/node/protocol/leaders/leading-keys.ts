@@ -1,7 +1,8 @@
 /**
  * Finds the keys that could take over the grove without a grant from its present leader. When payloads are
- * ordered, an earlier leader's decisions take precedence. So a former leader can take the grove back, and so
- * can a standby to which an earlier leader gave a better-ranked grant. Only a recovery ends these rights.
+ * ordered, an earlier leader's decisions take precedence. So a former leader can take the grove back. A
+ * standby of a former leader can too, if its grant ranks above the grant that was used. Only a recovery ends
+ * these rights.
  */
 import { assert } from '../assert.ts';
 import { fingerprintOfKey } from '../crypto/keys.ts';
@@ -14,7 +15,7 @@ import {
 import type { Payload, Succession } from '../types.ts';
 import { termChainOf } from './terms.ts';
 
-/** A standby, and the term chain that it begins when it takes over with its grant. */
+/** A standby, and the term chain that its payloads would have if it took over with its grant. */
 export interface GrantedTermChain {
   readonly fingerprint: string;
   readonly termChain: string;
@@ -48,8 +49,8 @@ export function leadingRights(
   const termChain = termChainOf(payload);
   const rights = new Map<string, LeadingRight>();
   for (const grant of earlier) {
-    // Check that the resulting chain can be parsed. If the grant was given on a chain that already had the
-    // maximum number of leaders, the result is too long, and the grant cannot win.
+    // A grant wins if a takeover with it would produce a term chain that ranks above the present one. That
+    // chain must also be valid, which it is not if it would exceed the maximum number of leaders.
     const wins =
       parseTermChain(grant.termChain) !== null && compareTermChains(grant.termChain, termChain) > 0;
     if (wins) rights.set(grant.fingerprint, 'earlier-grant');

@@ -14,8 +14,9 @@ export interface RecoveryKeyOrigin {
    */
   readonly leaders: readonly string[];
   /**
-   * The fingerprint of the chain's first leader, if it is among `leaders`, and otherwise null. Unlike the
-   * others, it did not take the grove from another leader.
+   * The fingerprint of the first leader in the chain of terms, if that leader may have made the recovery key,
+   * and otherwise null. It is singled out because, unlike later leaders, it did not take the grove from
+   * anybody.
    */
   readonly first: string | null;
 }
@@ -25,14 +26,14 @@ export interface RemovedLeader {
   readonly label: string | null;
   readonly removedAtSeq: number;
   /**
-   * True if the removed leader may have made the recovery key, or if the grove had no recovery key when it
-   * took over. The removed leader could then carry out a recovery itself, so a later recovery does not end
-   * the alarm.
+   * True if the removed member that now leads may have the recovery key. That is assumed if the member may
+   * have made the key, or if the grove had no recovery key when the member took over. The member could then
+   * carry out a recovery itself, so a later recovery does not end the alarm.
    */
   readonly mayHaveRecoveryKey: boolean;
   /**
-   * True if the removed member became leader by using the recovery key. That may be legitimate, since the
-   * operator may have recovered the grove on a member that a thief had removed, but no node can tell.
+   * True if the removed member became leader by using the recovery key. That may be legitimate: a thief may
+   * have removed the member, and the operator may then have made it the leader. No node can tell.
    */
   readonly hasRecovered: boolean;
 }
@@ -77,10 +78,9 @@ export function removedLeaderAfter(
     const removedAtSeq = memory.removedAtSeq(fingerprint);
     if (removedAtSeq === undefined) continue;
     const origin = memory.keyOrigin();
-    // Decide whether the recovery key can be trusted although this removed member may have made it. If the
-    // member was the grove's first leader, the key is assumed to be with the operator. The exception is when
-    // that member has just returned to power with the recovery key. That is suspicious, unless a standby had
-    // taken the grove from it.
+    // Decide whether the recovery key is assumed to be with the operator, although this removed member may
+    // have made it. That is assumed only if the member was the grove's first leader. If the member has just
+    // used the key to lead again, there is a further condition: a standby must have taken the grove from it.
     const isOperators = origin?.first === fingerprint && (!isRecovery || wasTakenFrom(fingerprint, current));
     const mayHaveRecoveryKey = origin === null || (origin.leaders.includes(fingerprint) && !isOperators);
     const label = next.members.find(({ fp }) => fp === fingerprint)?.label ?? null;
@@ -108,17 +108,18 @@ function hasEnded(
 }
 
 /**
- * Returns the leaders in the chain of `next` that came to power without a grant from the leader of `current`.
- * Only they can raise an alarm. A successor that the leader of `current` has chosen, directly or through
- * later grants, is trusted, because that leader may have invited a removed key again.
+ * Returns the leaders in the chain of `next` whose power does not derive from the leader of `current`. Only
+ * they can cause the alarm that a removed member leads. A successor that the leader of `current` has chosen,
+ * directly or through later grants, causes none, because its key may have been invited again after its
+ * removal.
  */
 function usurpers(current: Payload, next: Payload): readonly string[] {
   const shared = sharedTerms(current, next);
   const ended = current.terms?.[shared];
   if (shared === 0) return chainOf(next);
   if (ended === undefined || !('issue' in ended)) return [];
-  // If the last leader that both chains share has since withdrawn its successor's grant, it has taken the
-  // grove back, and so is included too.
+  // The last leader that both chains share may have taken the grove back, by withdrawing its successor's
+  // grant. In that case, include that leader in the result too.
   const begun = next.terms?.[shared];
   const issue = begun !== undefined && 'issue' in begun ? begun.issue : (next.issue ?? 1);
   return chainOf(next).slice(issue > ended.issue ? shared - 1 : shared);

@@ -54,8 +54,8 @@ export function signVerdict(
 
 /**
  * Whether the leader signed the verdict, which is its answer to a member's claim that a payload was replaced.
- * The signature is required because otherwise the member that replaced the payload could forge an answer, and
- * so silence the claim.
+ * Without the signature, the member that replaced the payload could forge the answer, and so silence the
+ * claim.
  */
 export function isVerdictOf(
   leaderKey: string,

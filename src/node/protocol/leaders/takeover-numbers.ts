@@ -9,8 +9,8 @@ const gapStep = 1_000;
 
 // g[impl terms.numbers]
 /**
- * Returns how many version numbers are skipped between `current` and the version in which the node `own`
- * makes this change.
+ * Returns how many version numbers are skipped after `current` when the node with the fingerprint `own`
+ * publishes `change`.
  */
 export function numbersLeftOut(current: Payload, change: Change, own: string | undefined): number {
   const { leader_fp, standby = [], now = false } = current;

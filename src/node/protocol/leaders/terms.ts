@@ -119,8 +119,9 @@ export function successionOf({ issue, after, standby, terms, recovery_key, now }
 }
 
 /**
- * Returns the payload's history of leaders as text, which takes precedence over the version number when
- * payloads are ordered. The fields must have been validated, and the last of the terms must be the leader's.
+ * Returns the payload's term chain, which is its history of leaders as text. Payloads are ordered by this
+ * text first, and by version number second. The given fields must have been validated, and the last term must
+ * belong to the payload's leader.
  */
 export function termChainOf({ issue = 1, terms }: Succession): string | undefined {
   if (terms === undefined)
@@ -148,7 +149,7 @@ export function versionOf(succession: Succession, seq: number, hash: string): Ve
   return versionFrom(termChainOf(succession), seq, hash);
 }
 
-/** The pinned keys from which a node verifies the right to lead. */
+/** The keys that a node already trusts, and from which it verifies a leader's chain of terms. */
 export interface TermsPins {
   /**
    * The fingerprint of the grove's founder. It is null after a recovery has begun a new chain, and on a node
@@ -181,8 +182,8 @@ export function branchedFrom(current: Succession, next: Succession): VersionId |
   }
   if (isAcrossRecovery(current, next)) return null;
   // `next` has no new leader, so it branches off only if its leader has withdrawn grants, which raises
-  // `issue`. The earlier value of `issue` is normally that of `current`. But if this leader already has a
-  // successor in `current`, it is the one in the successor's grant.
+  // `issue`. Normally, compare with the `issue` of `current`. But if `current` shows a successor of that
+  // leader, compare with the `issue` of the grant that the successor used.
   const { issue = 1 } = (ours[next.terms?.length ?? 1] as NextTerm | undefined) ?? current;
   return (next.issue ?? 1) > issue ? (next.after ?? null) : null;
 }
@@ -217,9 +218,9 @@ export function verifyTerms(groveId: string, terms: Terms, pins: TermsPins, veri
     if (pins.founder !== null && fingerprintOfKey(first.leader_key) !== pins.founder) return false;
   } else if (pins.founder !== null || pins.recoveryKey !== null) {
     // g[impl recovery.join-by-address]
-    // Verify the recovery's grant with the pinned recovery key. A node that joins by address has no pinned
-    // key, and skips this check. It relies on the leader that its operator named, which must be in the chain
-    // and so vouches for the chain's start.
+    // The chain begins with a recovery, so verify its grant with the pinned recovery key. A node that joins
+    // by address has no pinned keys, and skips this check. It trusts the leader that its operator named
+    // instead. That leader must be in the chain, and so vouches for the chain's first term.
     const { recovery, leader_key, grant } = first;
     const signed = recoveryBytes({ groveId, recovery, leaderFingerprint: fingerprintOfKey(leader_key) });
     if (pins.recoveryKey === null || grant === undefined || !verify(grant, signed, pins.recoveryKey))
@@ -240,7 +241,7 @@ export function verifyTerms(groveId: string, terms: Terms, pins: TermsPins, veri
 /** The statement that a grant signs: this member may succeed this leader, on this chain only. */
 interface Grant {
   readonly groveId: string;
-  /** Hash of the granting leader's term, and so of all terms before it. */
+  /** The hash of the chain of terms, up to and including the term of the leader that gives the grant. */
   readonly on: string;
   readonly issue: number;
   readonly rank: number;
@@ -262,7 +263,7 @@ export function signGrant(grant: Grant, signer: GrantSigner): string {
 }
 
 // g[impl terms.recovery]
-/** `signer` must hold the recovery key, and not a node's own key. */
+/** Signs a grant that begins a new chain of terms. `signer` must hold the recovery key, not a node's key. */
 export function signRecovery(grant: RecoveryGrant, signer: GrantSigner): string {
   return signer.sign(recoveryBytes(grant));
 }

@@ -24,8 +24,8 @@ export function recoveryStateOf(store: NodeStore, hasToken = false): RecoverySta
   const healing = store.note(healingNote);
   const membership = store.inForce();
   const role = store.recording.leads() ? ('leader' as const) : ('member' as const);
-  // Leave out a leader's peers. They are recorded so that a member can join again after losing its database,
-  // which a leader never does. This also saves reading the address book at each publish.
+  // A leader records no peers in its recovery file. A member needs them to rejoin after losing its database,
+  // but a leader never rejoins. Leaving them out also saves reading the address book at each publish.
   const route =
     membership === null
       ? rejoinRoute

@@ -8,8 +8,8 @@ const damagedDirectory = 'damaged';
 const healedName = `${databaseName}.healed`;
 
 /**
- * The directories that keep damaged databases, one in each. When all are in use, the newest damaged database
- * is overwritten, because the oldest one is the most complete.
+ * The directories in which damaged databases are kept, one database in each. When all are in use, the newest
+ * damaged database is overwritten. The oldest stays, because it is the most complete.
  */
 const places = [damagedDirectory, join(damagedDirectory, '2'), join(damagedDirectory, '3')] as const;
 

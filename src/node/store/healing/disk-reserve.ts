@@ -42,14 +42,14 @@ const inodesMin = 4;
 
 // g[impl healing.reserve]
 export class DiskReserve {
-  /** The grove's capacity in bytes, or undefined if it has the default capacity. */
+  /** The grove's size limit for a payload, in bytes, or undefined if the grove has the default limit. */
   capacityBytes: number | undefined;
   readonly #directory: string;
   readonly #path: string;
   /**
-   * Keeps the node from shrinking the reserve file again too soon. After each shrinking, this is set to the
-   * number of unused bytes that the disk will have once half of the freed space is taken. While more bytes
-   * are unused, root still has room, so freeing more would not help.
+   * Keeps the node from shrinking the reserve file again too soon. If only root can use the space that a
+   * shrinking has freed, the next shrinking waits until half of that space is taken. This is the number of
+   * unused bytes that the disk will have at that point.
    */
   #takenAtBytes = Number.POSITIVE_INFINITY;
 
@@ -82,8 +82,9 @@ export class DiskReserve {
   }
 
   /**
-   * Frees half of the reserve file, or all of it if it is small. Returns false if the file is empty, or if
-   * only root could use the freed blocks. Throws the errors of the file system.
+   * Frees half of the reserve file, or all of it if it is small. Returns false and frees nothing if the file
+   * is empty. It also does so if more free blocks would help only root, and root still has room from the last
+   * shrinking. Throws the errors of the file system.
    */
   giveUp(): boolean {
     const held = this.#heldBytes() ?? 0;
@@ -129,10 +130,9 @@ export class DiskReserve {
   }
 
   /**
-   * If the disk lacks the space for a new version, frees pages inside the database. The version needs twice
-   * its size, because it is stored both in the membership and in the history. The reserved pages are used
-   * first, and then old versions are deleted. Otherwise the history could leave no room for the very version
-   * that brings an app to clean up the disk.
+   * If the disk lacks the space for a new version, frees pages inside the database. It first releases the
+   * reserved pages, and then deletes old versions, because the new version may bring the app that cleans up
+   * the disk. A version needs twice its size, because it is stored both in the membership and in the history.
    */
   makeRoomFor(database: DatabaseSpace, { canonical, receivedAt }: PayloadCommit): void {
     const bytes = 2 * canonical.length + smallFilesBytes;

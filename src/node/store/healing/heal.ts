@@ -55,10 +55,10 @@ export function heal({
   const store = open(keepsGrove ? saved.image : withoutGrove(saved.image, kept));
   using opened = new DisposableStack();
   opened.defer(() => store.close());
-  // The recovery file names the version that the member had last. After healing, the member also accepts
-  // older versions of the same term, unless it was revoked. The reason is that a leader restored from a
-  // backup may have only an older version, and a member that refused it could not report to that leader. The
-  // member's apps still wait for the version in the recovery file.
+  // After healing, a member accepts even versions that are older than the one in its recovery file, as long
+  // as they are of the same term. A leader that was restored from a backup may have only an older version,
+  // and a member that refused it could not report to that leader. A revoked member accepts no older version.
+  // In both cases the apps wait for the version in the recovery file.
   if (recoveryState.is === 'member')
     awaitVersion(store, recoveryState.way, recoveryState.way.isRevoked ? recoveryState.way.confirmed.seq : 1);
   else if (recoveryState.is === 'left') store.recording.keepFloor(recoveryState.floor);
@@ -106,8 +106,9 @@ function salvageFrom(damaged: HealOptions['damaged']): Salvage {
 }
 
 /**
- * Reads two things from the rows that were saved from the damaged database. One is the recovery file's serial
- * number, as that database last stored it. The other is the membership, if its payload has a valid signature.
+ * Reads two things from the rows that were salvaged from the damaged database. One is the database's own copy
+ * of the recovery file's serial number, which shows whether the database has lost writes. The other is the
+ * membership, if its payload has a valid signature.
  */
 function survey(image: Uint8Array, open: (image: Uint8Array) => NodeStore) {
   const store = unlessFailing(() => open(image)) ?? open(withoutGrove(image, ['grove_notes']));
@@ -127,8 +128,8 @@ function isKept(
   isCurrent: boolean,
   saved: Salvage,
 ): boolean {
-  // A revoked node keeps the params of an earlier payload. If their table is damaged, they cannot be derived
-  // again from the stored payload.
+  // A revoked node keeps its params from before its removal, so they do not come from the stored payload. If
+  // the table of params is damaged, it therefore cannot be rebuilt from that payload.
   if (membership.revokedAtSeq !== null && !saved.isWhole('grove_params')) return false;
   if (recoveryState.is !== 'member') return isCurrent;
   const { groveId, isRevoked } = recoveryState.way;

@@ -174,8 +174,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   };
 
   readonly saveRecoveryFile: StoreCare['saveRecoveryFile'] = () => {
-    // Free the reserved space now if the disk is full, because an app calls this just before it writes its
-    // own files.
+    // An app calls this method just before it writes its own files. So if the disk is full, free the reserved
+    // space now.
     this.#makeRoom();
     return this.#keeper.saveRecoveryFile();
   };
@@ -297,9 +297,9 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   }
 
   /**
-   * Whether a version that is about to be stored changes the leader or takes a right away from a member. This
-   * applies only on a node that leads, or has led until now. Such a version is copied into the database file
-   * at once, so that it survives a loss of the write-ahead log.
+   * Whether a version that is about to be stored changes the leader, or takes a right away from a member.
+   * Such a version is copied into the database file at once, so that it survives a loss of the write-ahead
+   * log. The result is always false on a node that leads neither before nor after the version.
    */
   #revokes(version: PayloadCommit): boolean {
     if (version.role !== 'leader') return this.#keeper.newest?.node.is === 'leader';
@@ -425,8 +425,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   // g[impl healing.daily]
   #check(nowMs: number): void {
     const { directory } = this.#options;
-    // Copy the write-ahead log into the database file first. The check drops the files from the operating
-    // system's page cache, which may hold the only good copy of the log.
+    // Copy the write-ahead log into the database file before checking the pages. The check evicts both files
+    // from the operating system's page cache, and that cache may hold the only good copy of the log.
     if (this.#damage === null) this.#checkpoint();
     const found = this.#guarded(() => findDamage(directory));
     if (found !== undefined) this.#damage = found;

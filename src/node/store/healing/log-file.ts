@@ -53,8 +53,8 @@ export function preallocateLog(directory: string, bytes: number): void {
 export function reuseLog(directory: string, isDiskFull: boolean): void {
   const [path, spare] = [join(directory, logName), join(directory, spareLogName)];
   const found = entryAt(spare);
-  // Do not reuse the file if it has a second hard link. It is then still the log of this database, or of a
-  // database that was moved aside.
+  // Do not reuse `reserve.wal` if the file has a second hard link. The file is then still in use as a
+  // write-ahead log, either of this database or of one that was moved aside.
   if (!found?.isFile() || found.nlink > 1 || found.uid !== process.geteuid?.()) return;
   // A program that tried to read the database while the disk was full may have left an empty log. Delete that
   // log, so that the reserved blocks can take its place.

@@ -48,8 +48,8 @@ export interface Opening
   /** The directory's lock, which a running node already holds when it opens its database again. */
   readonly lock: DirectoryLock | null;
   /**
-   * Describes damage inside a row that the running node has come across, or is null. It has to be passed in,
-   * because SQLite's check of the pages does not find such damage.
+   * A description of damage that the running node has found inside a row, or null. The caller has to pass it
+   * in, because SQLite's check of the pages does not find such damage.
    */
   readonly damage: string | null;
   /** True if reads have been failing for so long that the database is treated as damaged, and is rebuilt. */
@@ -148,8 +148,9 @@ function openAsItIs(opening: Opening, lock: DirectoryLock): OpenedStore {
       closingOnError(store, () => repairLostWrites(store, recoveryFile, isLogLost, opening.at));
     return { store, healed: null };
   } catch (error) {
-    // Add the advice for a leader to the error, unless the recovery file shows that the node is new. A node
-    // without a recovery file gets the advice too, because it may have been the leader.
+    // Add `leaderAdvice`, which tells a leader's operator what to do about the damage, unless the recovery
+    // file shows that the node is new. A node without a recovery file gets the advice too, because it may
+    // have been the leader.
     const mayLead = opening.recoveryFile?.node.is !== 'new';
     if (!mayLead || !(error instanceof StoreError) || error.code !== 'corrupt') throw error;
     throw new StoreError('corrupt', `${error.message}. ${leaderAdvice}`, {
@@ -200,8 +201,8 @@ function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
   const { cause, isUnproven } = found;
   const image = healed(opening, cause);
   const isReplaced = wrapErrors(path, () => {
-    // Delete the damaged databases of earlier healings, unless they may still be needed. For example, while
-    // reads fail, one of them may be the only good copy.
+    // Delete the damaged databases of earlier healings, unless they may still be needed. For example, if the
+    // present database is being replaced because it cannot be read, an earlier one may be the only good copy.
     if (!isGone && !healsUnreadable && !hasOpenLoss(recoveryState.healing)) deleteDamagedCopies(directory);
     return replaceDatabase(directory, image, (newName) => !isUnproven || hasBadBlock(directory, newName));
   });
@@ -211,9 +212,10 @@ function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
 
 // g[impl healing.read-errors]
 /**
- * Whether the old database is unreadable because of a bad block, and not because the whole disk fails. That
- * is so only if the new file can be read, and reading the old one still fails afterwards. The order matters,
- * because a disk may recover between any two reads. Throws if the new file is unreadable too.
+ * Whether the old database is unreadable because of a bad block, and not because the whole disk is failing.
+ * This first reads the newly written file `newName`, and throws if that fails. It then reads the old database
+ * again, and a failure now means a bad block. The order matters, because a failing disk may recover between
+ * any two reads.
  */
 function hasBadBlock(directory: string, newName: string): boolean {
   const unread = readError(directory, [newName]);
@@ -252,8 +254,9 @@ function withRowsRead(store: NodeStore): NodeStore {
 function openSound(open: () => NodeStore, opening: MemberOpening): NodeStore | Damage {
   try {
     const store = open();
-    // A database that has lost its last writes is unsound even if it shows this node as the leader, because
-    // the node may have handed the grove over in the lost writes.
+    // A database that is older than the recovery file has lost its last writes. It is unsound even if it
+    // shows this node as the leader, because one of the lost writes may have handed the grove over to another
+    // node.
     const isSound = () =>
       !hasFallenBack(store, opening) && (store.repaired?.lostSeq == null || store.recording.leads());
     if (closingOnError(store, isSound)) return store;
@@ -343,8 +346,8 @@ function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
 function readImage(path: string): Uint8Array | null {
   const read = () => {
     if (statSync(path).size > imageBytesMax) return null;
-    // Without a log, read the file directly: it is the whole database, and SQLite would have to create a log
-    // to read it.
+    // If there is no write-ahead log, the file is the whole database. Read it without SQLite, which would
+    // have to create a log first.
     if (!statSync(`${path}-wal`, { throwIfNoEntry: false })?.size) return readFileSync(path).fill(1, 18, 20);
     using connection = new SqlConnection({ path, isReadOnly: true });
     return connection.image();

@@ -16,7 +16,8 @@ export interface Recording {
    */
   reachedPeers(): readonly PeerRow[];
   /**
-   * The floor of the grove that this node left most recently, which is the highest version that it had there.
+   * The floor of the grove that this node left most recently. A floor is the highest version that the node
+   * had in that grove.
    */
   lastFloor(): GroveFloor | null;
   keepFloor(floor: GroveFloor): void;
@@ -28,8 +29,8 @@ export interface Recording {
   /** A counter that rises with every written row. */
   changes(): number;
   /**
-   * Stores and returns the serial number of the next recovery file, which is above `recorded`. The caller
-   * flushes the log.
+   * Stores and returns the serial number for the next write of the recovery file. The new number is higher
+   * than `recorded`. The caller has to flush the write-ahead log.
    */
   raiseSerial(recorded: number): number;
 }
@@ -51,9 +52,9 @@ export function recordingOf(
       const stored = notes.note(recordSerialNote);
       const recordSerial = Math.max(recorded, stored ?? 0) + 1;
       connection.writeUnflushed(() => notes.put(recordSerialNote.of(recordSerial)));
-      // Copy the first serial number into the database file at once, so that it survives a loss of the
-      // write-ahead log. Otherwise that loss would go unnoticed, because a database without a serial number
-      // is assumed to come from a release that had no recovery files.
+      // Copy the very first serial number into the database file at once. If it were lost with the
+      // write-ahead log, the database would have no serial number. It would then look like one from a release
+      // without recovery files, and the lost writes would go unnoticed.
       if (stored === undefined) connection.pragma('wal_checkpoint(PASSIVE)');
       return recordSerial;
     },

@@ -44,7 +44,10 @@ interface KeeperParts {
 type Content = Pick<RecoveryFile, 'machine' | 'node'>;
 
 const lookAfterMs = 100;
-/** Checking for changes takes at most this share of the processor's time, however many apps a node has. */
+/**
+ * Comparing the store with the recovery file may take at most this share of the processor's time, however
+ * many apps the node has.
+ */
 const lookShare = 1 / 20;
 const quietMs = 1_000;
 const calmMs = 30_000;
@@ -82,8 +85,8 @@ export class RecoveryFileKeeper {
   #timer: unknown = null;
   #writing: Promise<void> = Promise.resolve();
   /**
-   * The write that an app has asked for, while it is waiting to begin. Other apps that ask in the meantime
-   * share this write.
+   * A write of the recovery file that an app has asked for, and that has not begun yet. Other apps that ask
+   * in the meantime share this write.
    */
   #asked: Promise<void> | null = null;
 
@@ -144,8 +147,8 @@ export class RecoveryFileKeeper {
   }
 
   /**
-   * Notes that the store may have stored an urgent change (a decision), such as a revoked key. The store is
-   * then compared with the recovery file without waiting for the rate limit.
+   * Notes that the store may have stored an urgent change, such as a revoked key. The store is then compared
+   * with the recovery file without waiting for the rate limit.
    */
   hurry(): void {
     if (!this.#mayHaveDecision) this.#lookIn(this.#pauseMs);
@@ -160,9 +163,9 @@ export class RecoveryFileKeeper {
   }
 
   /**
-   * Whether a version changes the node's position in the grove, compared with its recovery file. That is so
-   * if the node becomes or ceases to be the leader, is removed or listed again, or if the chain of leaders'
-   * terms changes.
+   * Whether a version gives the node another position in the grove than its recovery file records. That is so
+   * in three cases: the node becomes or ceases to be the leader, the node is removed or listed again, or the
+   * term chain changes.
    */
   changesPlace({ role, revokesUs, version }: PayloadCommit): boolean {
     const node = this.newest?.node;
@@ -231,8 +234,8 @@ export class RecoveryFileKeeper {
     if (!isDue && decisionsIn(this.#content, extension) === decisionsIn(this.newest, extension))
       return this.touch();
     this.#writtenMs = nowMs;
-    // An urgent write that is made before the next ordinary write is due does not count against the rate
-    // limit. Otherwise many urgent writes could delay the ordinary ones for hours.
+    // Count this write against the rate limit only if the limit allowed it. An urgent write that comes
+    // earlier is free, because otherwise many urgent writes could delay the ordinary ones for hours.
     if (isDue) this.#spentUntilMs = Math.max(this.#spentUntilMs, nowMs) + writeEarnedEveryMs;
     await this.#write();
   }

@@ -29,7 +29,7 @@ export interface Incident {
  * recovery file is written.
  */
 export function restoreLeader(store: NodeStore, recoveryState: LeaderState, at: string): void {
-  // Store the recorded version as the highest one seen (the floor), so that the leader never signs two
+  // Store the recovery file's version as the highest one seen (the floor), so that the leader never signs two
   // versions with the same number.
   awaitVersion(store, recoveryState.way, recoveryState.way.confirmed.seq);
   restoreKeys(store, recoveryState);
@@ -43,8 +43,8 @@ export function restoreLeader(store: NodeStore, recoveryState: LeaderState, at: 
 
 // g[impl healing.floor]
 /**
- * Makes the node refuse versions below `seqMax`, within the term that its recovery file names. It also makes
- * the apps wait until the node again has the version that the recovery file names.
+ * Makes the node refuse versions below `seqMax` in the term that its recovery file names. It also makes the
+ * apps wait until the node has regained the version in that file.
  */
 export function awaitVersion(store: NodeStore, rejoinRoute: RejoinRoute, seqMax: number): void {
   const { groveId, beginner, confirmed } = rejoinRoute;

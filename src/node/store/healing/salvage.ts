@@ -29,8 +29,9 @@ const filePageBytes = 4_096;
 export function salvage(damaged: SqlConnection | null): Salvage {
   using fresh = new SqlConnection({ path: ':memory:', pageBytes: filePageBytes });
   const migrations = shippedMigrations();
-  // Copy the rows in the schema of the damaged database, and migrate afterwards. That schema may be old,
-  // because the damage may have come with the reboot of an upgrade.
+  // Give the new database the same schema version as the damaged one, copy the rows, and run the remaining
+  // migrations afterwards. The damaged database may have an old schema, for example if it was damaged in the
+  // reboot after an upgrade.
   migrate(fresh, migrations.slice(0, damaged === null ? 0 : (readable(() => schemaVersion(damaged)) ?? 0)));
   fresh.pragma('foreign_keys = off');
   const whole = new Set(tablesOf(fresh).filter((table) => damaged && copyTable(damaged, fresh, table)));
@@ -114,9 +115,9 @@ function hasWholeJson(row: Row): boolean {
 }
 
 /**
- * Deletes the rows whose foreign key refers to a row that was lost. It also deletes each mapping (an app
- * param that follows a param) whose app was lost, or whose row in `grove_mapping_progress` was lost. That row
- * records which change the app param took last.
+ * Deletes the rows whose foreign key refers to a row that was lost. It also deletes a mapping (an app param
+ * that follows a param) if its app was lost, or if its row in `grove_mapping_progress` was lost. That table
+ * records which change each app param took last.
  */
 function deleteOrphans(fresh: SqlConnection): void {
   if (!tablesOf(fresh).includes('apps')) return;

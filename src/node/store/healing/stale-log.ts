@@ -33,9 +33,10 @@ import { type RecoveryFile, readRecoveryFile } from './recovery-file.ts';
 import { isHealable } from './recovery-state.ts';
 
 /**
- * `own`: the log belongs to the database. `stale`: the database file alone is sound, and as new as the
- * recovery file. `doubtful`: the log and the file do not match, and either may have writes that the other
- * lacks.
+ * Whether a write-ahead log belongs to the database file beside it.
+ * - `own`: it does.
+ * - `stale`: it does not. Without the log, the database is sound and as new as the recovery file.
+ * - `doubtful`: the log and the file do not match, and either may have writes that the other lacks.
  */
 type LogVerdict = 'own' | 'stale' | 'doubtful';
 
@@ -51,9 +52,9 @@ const asidePrefix = 'log-check-';
 
 // g[impl healing.stale-log]
 /**
- * Runs before a node opens its database, and moves a write-ahead log aside if it was left by an earlier copy
- * of the directory. If that cannot be decided, it throws `corrupt`. A member only gets a warning in that
- * case, because it can rebuild its database if the log damages it.
+ * Moves the write-ahead log aside if it was left by an earlier copy of the data directory. It runs before a
+ * node opens its database. If it is unclear whether the log belongs to the database, this throws `corrupt`. A
+ * member only gets a warning instead, because it can rebuild its database if the log damages it.
  */
 export function settleLog(directory: string, recoveryFile: RecoveryFile | null, warn?: StoreLog): void {
   const path = join(directory, logName);
@@ -93,9 +94,9 @@ export function judgeLog(directory: string, recoveryFile: RecoveryFile | null): 
 
 function compare(directory: string, recoveryFile: RecoveryFile | null): LogVerdict {
   const { serial = Number.NaN, isClosed = false } = recoveryFile ?? {};
-  // Read the database without its log first, and with it second. A node may be running unnoticed in a
-  // container. In the opposite order, a checkpoint between the two reads would make the file look newer than
-  // its log.
+  // Read the database without its log first, and with its log second. The order matters if a node is running
+  // unnoticed, for example in a container. In the opposite order, that node's checkpoint between the two
+  // reads would make the file look newer than its log.
   const alone = unlessUnreadable(() => readFileAlone(directory));
   const replayed = unlessUnreadable(() => readCounters(join(directory, databaseName)));
   if (alone === null) return isClosed && (replayed === null || replayed.serial < serial) ? 'doubtful' : 'own';
@@ -123,9 +124,8 @@ function deleteAll(directory: string, prefix: string): void {
  */
 export function refuseStaleLog(directory: string): void {
   const recoveryFile = readRecoveryFile(directory);
-  // Skip the check while the node runs. But if the recovery file records a clean stop, do not trust the pid
-  // file. In a copied directory it holds the pid of the original node, which may belong to any process on
-  // this machine.
+  // Skip the check while the node runs. But if the recovery file records a clean stop, ignore the pid file.
+  // The directory may be a copy, and the pid in it may then belong to an unrelated process on this machine.
   if (!recoveryFile?.isClosed && runningPid(directory) !== null) return;
   const verdict = judgeLog(directory, recoveryFile);
   if (verdict !== 'own') throw logError(directory, verdict);
