@@ -68,8 +68,8 @@ export function readNotices(field: Json | undefined): readonly FileNotice[] {
   });
 }
 
-export function shortPath(path: string): string {
-  const end = [...path].slice(-pathCharactersMax).join('');
+export function shortPath(path: string, charactersMax = pathCharactersMax): string {
+  const end = [...path].slice(-charactersMax).join('');
   return end === path ? path : `…${end}`;
 }
 

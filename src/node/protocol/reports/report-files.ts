@@ -23,7 +23,7 @@ export type FetchProgress = {
 };
 
 export function readFetchProgress(value: Json | undefined): FetchProgress | null {
-  if (value === undefined || !isObject(value)) return null;
+  if (!isObject(value)) return null;
   const { tenths, bytes, obstacle, missing_bytes, is_placing } = value;
   if (!isCount(tenths) || tenths > 9) return null;
   return {

@@ -6,6 +6,7 @@
  * member itself has to remember it. The leader therefore lists the loss in its own report, in the field
  * `dismissed`. It does so until the member has stored the dismissal and includes it in its reports.
  */
+import { isHex } from '../encoding/hex.ts';
 import { isObject } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { isName } from '../payload/names.ts';
@@ -65,10 +66,10 @@ export function healedField({ at, id, lost, isDismissed }: Healing, bytesMax: nu
 /** Reads the field `healed`. Returns null if the member has never healed, or if the field is malformed. */
 export function healingOf(report: object): ReportedHealing | null {
   const { healed } = report as { readonly healed?: Json };
-  if (healed === undefined || !isObject(healed)) return null;
+  if (!isObject(healed)) return null;
   const { at, count, dismissed, id, lost } = healed;
   if (typeof at !== 'string' || parseTimestamp(at) === null || !Array.isArray(lost)) return null;
-  if (typeof id !== 'string' || !/^[0-9a-f]{12}$/.test(id) || !Number.isSafeInteger(count)) return null;
+  if (!isHex(id, 6) || !Number.isSafeInteger(count)) return null;
   const named = lost.slice(0, lostNamedMax).flatMap(readPart);
   const lostCount = Math.max(named.length, Number(count));
   return { at, id, lost: named, lostCount, ...(dismissed === true && { isDismissed: true }) };

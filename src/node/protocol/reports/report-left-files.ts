@@ -4,8 +4,10 @@
  * member can read every signed definition.
  */
 import { utf8Length } from '../encoding/bytes.ts';
+import { isCount } from '../encoding/strict-json.ts';
 import { isName } from '../payload/names.ts';
 import type { JsonObject } from '../types.ts';
+import { shortPath } from './report-file-notices.ts';
 
 export interface LeftFile {
   readonly app: string;
@@ -36,8 +38,7 @@ export function leftFields(files: readonly LeftFile[], bytesMax: number): JsonOb
   if (files.length === 0 || !fits([])) return {};
   const left: string[] = [];
   for (const { app, path } of files) {
-    const characters = [...path];
-    const entry = `${app}:${characters.length > pathCharactersMax ? '…' : ''}${characters.slice(-pathCharactersMax).join('')}`;
+    const entry = `${app}:${shortPath(path, pathCharactersMax)}`;
     if (fits([...left, entry])) left.push(entry);
   }
   return fieldsOf(left);
@@ -53,6 +54,5 @@ export function readLeftFiles({ left, left_cut: cut }: JsonObject): LeftFiles | 
     const [, app = '', path = ''] = /^([^:]+):(\P{C}+)$/u.exec(typeof entry === 'string' ? entry : '') ?? [];
     return isName(app) ? [{ app, path }] : [];
   });
-  const counted = typeof cut === 'number' && Number.isSafeInteger(cut) ? Math.max(0, cut) : 0;
-  return { named, cutCount: counted + left.length - named.length };
+  return { named, cutCount: (isCount(cut) ? cut : 0) + left.length - named.length };
 }

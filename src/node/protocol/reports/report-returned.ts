@@ -3,6 +3,7 @@
  * machine lists it in the report's field `returned`. This is a separate field instead of a code in
  * `problems`, because nothing is wrong with the reporting node itself.
  */
+import { isHex } from '../encoding/hex.ts';
 import { isCount } from '../encoding/strict-json.ts';
 import type { Json, ReportFacts } from '../types.ts';
 import type { ReportFields } from './report-attachments.ts';
@@ -34,10 +35,6 @@ export function returnedIn(report: Pick<ReportFacts, 'seq'>): readonly ReturnedM
 
 function readRow(row: Json): readonly ReturnedMachine[] {
   const [former, successor, seconds] = Array.isArray(row) ? row : [];
-  const isValid = isPrefix(former) && isPrefix(successor) && isCount(seconds);
+  const isValid = isHex(former, 6) && isHex(successor, 6) && isCount(seconds);
   return isValid ? [{ former, successor, atMs: seconds * 1_000 }] : [];
-}
-
-function isPrefix(value: Json | undefined): value is string {
-  return typeof value === 'string' && /^[0-9a-f]{12}$/.test(value);
 }

@@ -35,6 +35,7 @@ import {
   type Holdings,
   informedLinks,
   isOfMember,
+  leaderLinkOf,
   nearestOf,
   nextHopOf,
   ranksOf,
@@ -211,11 +212,10 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   /** Resets all ranks after a change of leader, because they were hop counts from the former leader. */
   turnToNewLeader(): void {
-    const { membership, links } = this.facts;
     this.state.flooded = null;
     this.state.hasSteppedBack = false;
-    this.facts.links = links.map((link) => ({ ...link, leaderCount: 0, rank: 0 }));
-    const direct = links.find(({ fingerprint }) => fingerprint === membership?.leaderFingerprint);
+    this.facts.links = this.facts.links.map((link) => ({ ...link, leaderCount: 0, rank: 0 }));
+    const direct = leaderLinkOf(this.facts);
     this.facts.rank = isLeading(this.facts) ? 0 : direct === undefined ? null : 1;
     // If this node is the new leader, the reports in its outbox have reached their destination, so drop them.
     // Otherwise they would wait forever for a next hop, and a node in that state confirms no batches from its
