@@ -2,7 +2,7 @@
  * The texts that tell an operator how far a member has got with fetching an app's files, why the fetch is
  * stuck, and how to fix that.
  */
-import { atMachine, ctlStep, say, type Wording } from '../problems/wording.ts';
+import { atMachine, ctlStep, say } from '../problems/wording.ts';
 import type { FetchProgress } from './report-files.ts';
 
 export function sizeText(bytes: number): string {
@@ -21,10 +21,7 @@ export function fetchText(fetch: FetchProgress): string {
   return obstacle === undefined ? share : `${share}; ${obstacleWords(fetch).cause}`;
 }
 
-export function obstacleWords({ obstacle, missing_bytes = 0 }: FetchProgress): {
-  readonly cause: string;
-  readonly remedy: Wording;
-} {
+export function obstacleWords({ obstacle, missing_bytes = 0 }: FetchProgress) {
   switch (obstacle) {
     case 'no-room':
       return {

@@ -104,10 +104,7 @@ const unionWith = memoized((one: FollowedParams) =>
  * `params`, and the chunk that the leader derives from signed definitions. This node may lack either of them,
  * so `isWhole` says whether the result is complete.
  */
-export function paramsOfReport(report: object): {
-  readonly params: FollowedParams | null;
-  readonly isWhole: boolean;
-} {
+export function paramsOfReport(report: object) {
   const [attached, derived] = [attachedParams(report), derivedParams(report)];
   if (attached !== null && derived !== null) return { params: unionWith(attached)(derived), isWhole: true };
   return { params: attached ?? derived, isWhole: attached !== null && !('derived' in report) };
