@@ -17,15 +17,15 @@ import { actorOfEachSystem } from './per-node.ts';
 type Table = Map<string, Child & { readonly logic: AnyActorLogic }>;
 
 /**
- * Each node's table of added children. The key is the `children` object in the input of the node's
- * supervisor. The table cannot be kept with the node's resources, because the supervisor starts its children
- * before the resources are available.
+ * For each node, the table of the child actors that other layers have added to its supervisor. The map's key
+ * is the `children` object in the supervisor's input. The table cannot be kept with the node's resources,
+ * because the supervisor starts its children before the resources are available.
  */
 const tables = new WeakMap<object, Table>();
 
 /**
- * Creates one node's table of added children. Pass the result to the node's supervisor as `children` in its
- * input.
+ * Creates one node's table of the child actors that other layers add to its supervisor. Pass the result to
+ * the supervisor as `children` in its input.
  */
 export function openTable(children: Children) {
   const table: Table = new Map();
@@ -46,8 +46,9 @@ export function supervise(supervisor: AnyActorRef, rows: Children): { close(): v
 }
 
 /**
- * The actions with which the supervisor starts the added children and sends events to them. The casts are
- * needed because these children are not declared in the supervisor's types.
+ * The supervisor's actions for the child actors that other layers have added: one starts a child, and one
+ * sends the children events. The casts are needed because these children are not declared in the supervisor's
+ * types.
  */
 export const childActions = {
   spawnChild: enqueueActions(({ enqueue, context }, { name, ...start }: ChildStart & { name: string }) => {

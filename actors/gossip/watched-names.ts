@@ -42,8 +42,9 @@ export class WatchedNames {
 
   // g[impl trial.watched-names]
   /**
-   * The param names to list in a report that is made now. If there are too many, the list is cut off one name
-   * above the limit. The extra name tells the leader that the list is incomplete.
+   * The param names to list in a report that is made now. If there are more than `watchedNamesMax`, the list
+   * is truncated to `watchedNamesMax + 1` names. The one extra name tells the leader that the list is
+   * incomplete.
    */
   list(nowMs: number): readonly string[] | undefined {
     if (this.#listed === undefined) return undefined;

@@ -18,7 +18,8 @@ import type { Needs } from '../node-resources.ts';
 // g[impl membership.join-silent]
 /**
  * Watches a link while a joining node waits for its first payload. As soon as the transfer has made progress,
- * the actor sends one event to the join statechart, which then restarts its time-outs and this actor.
+ * the actor sends one event to the join statechart. That statechart then resets its time-outs, and starts
+ * this actor again.
  */
 export function arrivalActor({ links, ports: { clock } }: Needs<'links', 'clock'>) {
   return callbackActor<{ type: string }, ArrivalInput>(({ input: { linkId, part }, sendBack, inbox }) => {
@@ -57,9 +58,10 @@ export function whileAnswering(link: Link, clock: Clock): () => number {
 
 // g[impl gossip.pull]
 /**
- * Like `whileAnswering`, but for a payload that an eager link sends without a request. More time is granted
- * only while a message is partly received. The extra waits start short and then double. So on a fast
- * connection, they hardly delay the fallback, which is to request the payload from another peer (a graft).
+ * Like `whileAnswering`, but for a payload that an eager link sends without a request. The returned function
+ * extends the wait only while a message is partly received. When the wait ends, the node requests the payload
+ * from another peer (a graft). The extensions start short and then double, so on a fast connection they
+ * hardly delay that request.
  */
 export function whilePushing(link: Link, clock: Clock): () => number {
   const sinceMs = clock.monotonicMs();

@@ -27,8 +27,8 @@ export function listenerActor(
       let removedAt: ReadonlyMap<string, number> = new Map();
 
       /**
-       * A new link, for the short time between its arrival and its entry in `links`. If this actor fails in
-       * between, its clean-up closes the link, so that the peer dials again.
+       * A link that has just been accepted, but is not in the map `links` yet. If this actor fails at that
+       * moment, its clean-up closes the link, so that the peer dials again.
        */
       let unclaimed: Link | null = null;
 
@@ -90,9 +90,10 @@ export function listenerActor(
           // so close with `ok` and not with an error code.
           if (members.length === 0) return { code: closeCodes.ok, reason: 'this node takes no links now' };
           const seq = removedAt.get(fingerprint);
-          // Notice when a former member's machine is still running. The transport calls this function for
-          // existing links and for new connections, and passes an `address` only for new ones. An existing
-          // link proves nothing, because the link of a dead machine stays open until it times out.
+          // A new connection from a former member shows that its machine is still running, so record that.
+          // The transport passes an `address` only for new connections, and not when it checks existing
+          // links. An existing link proves nothing, because the link of a dead machine stays open until it
+          // times out.
           if (seq !== undefined && address !== undefined) formerCalled(fingerprint);
           // g[impl terms.removed]
           if (seq !== undefined && admitsFormer) return null;
@@ -115,8 +116,8 @@ export function listenerActor(
 
 const lookEveryMs = 15_000;
 /**
- * The smallest jump between the clocks that counts as sleep or as an adjustment. Smaller jumps are ignored,
- * because a timer on a busy machine can fire that late.
+ * The smallest jump in time that counts as sleep, or as an adjustment of the wall clock. Smaller jumps are
+ * ignored, because a timer on a busy machine can fire that late.
  */
 const jumpMs = 5_000;
 

@@ -31,8 +31,9 @@ export class PayloadSender {
   // g[impl gossip.one-queued]
   send(wanted: SendVersion): void {
     const held = this.#held;
-    // The new payload may be a patch on top of the payload that is held back, which the peer will now never
-    // receive. In that case, send the new payload as a patch on top of the held payload's own base.
+    // An older payload may still be waiting to be sent (`held`). The new payload replaces it, so the peer
+    // will never receive it. If the new payload was to be sent as a patch on top of `held`, use the base of
+    // `held` for the patch instead.
     if (held !== null && wanted.base === held.hash)
       this.#held = { ...held, seq: wanted.seq, hash: wanted.hash };
     else if (held !== null || this.#parts.link.waitingBytes > 0) this.#held = wanted;
@@ -82,8 +83,9 @@ export class PayloadSender {
     const { cache } = this.#parts;
     const patch = base === null ? null : cache.patchFrom({ seq: baseSeq, hash: base }, payload);
     const line = patch ?? payload.line;
-    // A peer that has missed several versions may need a long patch. For the limit on send slots, such a
-    // patch counts as a whole payload, because after an outage all members need one at the same time.
+    // Only a few whole payloads may wait in the node's send buffers at once (see `SendSlots`). A long patch
+    // for a peer that has missed several versions counts as a whole payload, because after an outage all
+    // members need such a patch at the same time.
     const isLongCatchUp = base !== payload.patch?.base && line.length > announceFirstBytesMax;
     return { line, size: { bytes: line.length, isWhole: patch === null || isLongCatchUp } };
   }

@@ -25,7 +25,10 @@ export const slotLookMs = 30_000;
 assert(waitingPayloadsMax * versionLineBytesMax <= waitingBytesMax, 'the whole payloads fit the bytes');
 assert(2 * highestLimits.lineBytesMax <= waitingBytesMax, 'payloads of the highest capacity get slots');
 
-/** The size of the message that carries a payload, and whether it counts as a whole payload or as a patch. */
+/**
+ * The size of the message that carries a payload. `isWhole` says whether the message counts towards the limit
+ * on whole payloads, which a short patch does not.
+ */
 interface LineSize {
   readonly bytes: number;
   readonly isWhole: boolean;
@@ -111,9 +114,10 @@ export class SendSlots {
       for (const { taken, before } of holders) {
         const { link, size } = taken;
         taken.looks += 1;
-        // The rate is normally measured over the last interval. For a payload above the default size limit,
-        // use the average since the link took its slot. Flow control lets such a large payload through in
-        // bursts of half the receive window, and on a slow connection the bursts can be minutes apart.
+        // The peer's reading rate is normally measured since the previous check. For a payload above the
+        // default size limit, use the average since the link got its send slot. Flow control lets such a
+        // large payload through in bursts of half the receive window, and on a slow connection the bursts can
+        // be minutes apart.
         const read =
           size.bytes > versionLineBytesMax
             ? { bytes: size.bytes - link.waitingBytes, atMs: taken.looks * slotLookMs }

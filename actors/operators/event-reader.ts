@@ -46,7 +46,7 @@ export class EventReader {
       this.#gapTo = source.oldest;
   }
 
-  /** Delivers stored events until the reader stops accepting them or has them all. */
+  /** Delivers stored events until the subscriber stops accepting them or has received them all. */
   advance(): void {
     if (this.#full || this.#advancing || this.#closed) return;
     this.#advancing = true;

@@ -48,8 +48,9 @@ export const copyNote = declareNote<{ readonly seq: number; readonly isOutdated?
  * If this node's database is a copy, a peer may send a later version that is signed with this node's own key.
  * That shows that the original node has kept publishing, so this marks the copy as outdated.
  *
- * A node that has rebuilt its database from its recovery file is not marked. It gets its own versions back
- * from peers too, but it has not missed the revocation of any operator's key or token.
+ * A node that has rebuilt its database from its recovery file also gets its own versions back from peers. But
+ * it is not marked, because unlike a copy it cannot have missed that an operator's key or a token was
+ * revoked.
  */
 export function outdatedCopyNotes(
   { store, signer }: Pick<GrovePorts, 'store' | 'signer'>,
@@ -117,8 +118,8 @@ export function greetingRecorder({ ports: { store }, log }: Needs<'log', 'store'
 // g[impl removal.told-alone]
 /**
  * Whether at least one linked member still accepts this node as its leader. A member with a newer version
- * does not count. That version may have removed this node, and the member would still send a hello and keep
- * the link open for a moment.
+ * does not count, because that version may have removed this node. Even then, the member would send a hello
+ * and keep the link open for a moment.
  */
 export function isFollowed(notices: Readonly<Notices>): boolean {
   return greetedMembers(notices).some(({ ahead }) => !isAhead(notices.supervisor, ahead));

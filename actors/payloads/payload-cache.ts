@@ -149,7 +149,7 @@ export function createPayloadCache(
     put,
     patch,
     patchFrom,
-    /** Does most of the work of `patch` for a draft that is not signed yet. */
+    /** Does most of the work of the function `patch` in advance, for a draft that is not signed yet. */
     preparePatch: (base: CachedPayload, draft: JsonObject) =>
       work.preparePatch(patchBaseOf(base), canonicalBytes(draft), patchBoundsOf(draft)),
     /** Looks a payload up in memory only, without marking it as used. */

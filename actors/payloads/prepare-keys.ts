@@ -22,8 +22,8 @@ import { leaderSealer } from './secret-sealer.ts';
 const keysPerTurn = 100;
 const sharedTurnMembersMax = 500;
 /**
- * If another version is published while the keys for a preview are being prepared, the preparation starts
- * over. This is the maximum number of attempts.
+ * The most attempts to prepare the keys of secrets for one preview. A new attempt is needed whenever another
+ * version is published during the preparation.
  */
 const roundsMax = publishQueueMax;
 
@@ -100,8 +100,9 @@ export function isLarge({ members }: Payload): boolean {
 }
 
 /**
- * Wraps the keys that are needed to apply a change to `current`. If the same change was prepared before for
- * the payload `earlier`, the keys that were generated then are reused.
+ * Encrypts (wraps) the keys of secrets for their readers, as far as that is needed to apply a change to
+ * `current`. If the same change was prepared before for the payload `earlier`, the keys that were generated
+ * then are reused.
  */
 function* prepareOn(
   { ports, work, reportedKey }: KeyNeeds,
@@ -124,9 +125,9 @@ function* prepareOn(
   };
   const sealer = leaderSealer(ports, current, keyAsPlanned, proved);
   let hasSteps = false;
-  // Plan the keys in the order in which the draft needs them. The grove key protects the grove's secrets. The
-  // draft first gives the current grove key to the members that lack it. After that, it replaces the grove
-  // key if a former member may know it (`leavesOut`).
+  // The grove key protects the grove's secrets, and a draft may need two of them. The draft first gives the
+  // current grove key to the members that lack it. Then it replaces the grove key if a former member may know
+  // it (`leavesOut`). Prepare the keys in the same order.
   for (const isRenewed of new Set([false, leavesOut]))
     for (const step of planKeys(current, change, sealer, keysPerTurn, isRenewed)) {
       yield;

@@ -6,8 +6,8 @@
  * fingerprints and reports the problem `revoked-listed`. The leader then refuses the next secret with a
  * guard.
  *
- * Once such a member has received a new secret, it is no longer reported, because an operator must have
- * accepted the guard.
+ * Once a revoked member has received a new secret, an operator must have accepted the guard. So the node
+ * stops reporting that member.
  */
 
 import { declareNote } from '../../src/node/ports/index.ts';
@@ -44,8 +44,9 @@ export function revokedListed(membersBack: MembersBack | null, payload: Payload)
 
 // g[impl membership.back-guarded]
 /**
- * Refuses a new secret with the guard `revoked-listed` if a current member had been revoked in the former
- * grove. The leader may know this itself, or may learn it from another member's report.
+ * A grove that was founded from an older version of a former grove may list members that the former grove had
+ * revoked. In that case, this refuses a new secret with the guard `revoked-listed`. The leader may know of
+ * the revocation itself, or may learn of it from another member's report.
  *
  * A report does not say which member was revoked. So a report is ignored if the leader has since removed any
  * member or published a new secret. Either action may mean that the operator has dealt with the problem.

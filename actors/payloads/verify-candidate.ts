@@ -60,8 +60,9 @@ export function floorOf(store: GroveStore, payload: VerifyInput['message']['payl
   const succession = readSuccession(payload);
   if (typeof grove_id !== 'string' || !isUuid(grove_id) || typeof leader_fp !== 'string' || !succession.ok)
     return null;
-  // The floor is stored only when the node leaves a grove. During `join --instead`, the node has not left its
-  // old grove yet, so the version in force counts as a floor too.
+  // A floor is the highest version that the node held in a grove, and it is stored only when the node leaves
+  // that grove. During `join --instead`, the node has not left its old grove yet, so treat the version in
+  // force as a floor too.
   const current = currentFloor(store);
   const floors = beginnersOf(leader_fp, succession.value).flatMap((beginner) => {
     const isHeld = current?.groveId === grove_id && current.leaderFingerprint === beginner;

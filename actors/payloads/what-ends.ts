@@ -21,8 +21,9 @@ export function replacedBy(
   next: Payload,
   how: 'published' | 'patched' | 'whole',
 ): PayloadCommit['replaced'] {
-  // Within one leader's term, check only a payload that arrived whole. If it arrived as a patch, the sender
-  // must have held `current` too, and that sender tells the leader if `current` was lost.
+  // If the leader's term is unchanged, check for lost changes only if `next` arrived whole. If `next` arrived
+  // as a patch on top of `current`, the sender must have held `current` too. The sender then tells the leader
+  // if the changes of `current` were lost.
   if (how !== 'whole' && termChainOf(current.payload) === termChainOf(next)) return undefined;
   // If this node is taking over with the recovery key, there is no lost version to report. The operator has
   // deliberately chosen the version to continue from.

@@ -54,9 +54,10 @@ export function commonBase(store: GroveStore, sides: Sides): CommonBase {
   const later = [turnAfter(store, replaced) ?? current, current].flatMap((payload) =>
     withEarlierTerms(store, replaced, payload),
   );
-  // Suppose that leader A was succeeded by B, and later took the grove back. A then continued from a payload
-  // of B, but dropped B's term from its own `terms`. So A's payloads do not show what the two histories have
-  // in common. Find the payload from which A continued, and use the terms of that payload instead.
+  // Suppose that leader A was succeeded by B, and that A later became the leader again. A continued from one
+  // of B's payloads, but dropped B's term from the list `terms`. So A's new payloads do not show where their
+  // history and the history of `replaced` diverged. Find the payload of B from which A continued, and use its
+  // `terms` instead.
   const [resumed] = later.flatMap((payload) => {
     const named = branchedFrom(replaced, payload);
     const base = named && payloadOf(store, named);
@@ -78,9 +79,9 @@ export function commonBase(store: GroveStore, sides: Sides): CommonBase {
  * Follows the history of `payload` back through its branch points, until it reaches the term of `replaced`.
  * Returns the payloads at those points, oldest first, and ends with `payload` itself.
  *
- * A branch point is a change of leader, or the withdrawal of a standby's grant, which raises the payload's
- * `issue`. A payload names only the point at which its latest `issue` began, so the earlier points have to be
- * found one by one.
+ * A branch point is a change of leader, or the withdrawal of a standby's grant. A withdrawal raises the
+ * payload's counter `issue`. A payload names only the version at which its current `issue` began, so the
+ * earlier branch points have to be found one by one.
  */
 function withEarlierTerms(store: GroveStore, replaced: Payload, payload: Payload): readonly Payload[] {
   const named = branchedFrom(replaced, payload);
@@ -91,9 +92,11 @@ function withEarlierTerms(store: GroveStore, replaced: Payload, payload: Payload
 }
 
 /**
- * Finds the common base when the sides diverged at a change of leader. The first candidate is `named`, the
- * version from which a later term says that it continued. `later` has the payloads of the leader's history
- * whose terms led to that candidate.
+ * Finds the last payload that the history of `replaced` shares with the leader's history, if the two diverged
+ * at a change of leader.
+ *
+ * The search begins at `named`, the version from which a later leader says that it continued. `later` has the
+ * payloads of the leader's history from which `named` was worked out.
  */
 function baseByTerms(
   store: GroveStore,
@@ -102,19 +105,20 @@ function baseByTerms(
   later: readonly Payload[],
 ): CommonBase {
   const stored = store.payloadAt(named.seq);
-  // If the leader's history has a different payload under the candidate's number, the sides diverged even
-  // earlier.
+  // `named` should be a version that both histories share. If the leader's history has a different payload
+  // with that number, the histories diverged even earlier.
   if (stored !== null && stored.version.hash !== named.hash) return { isExact: false, payload: null };
   const base = payloadOf(store, named);
   if (base === null) return earlierThan(store, named.seq, replaced);
-  // If the leader has changed twice, the candidate base may belong to only one of the two histories. In that
-  // case, search further back.
+  // If the leader has changed twice, `base` may belong to the leader's history but not to the history of
+  // `replaced`. In that case, search further back for a payload that both share.
   const before = lastShared(replaced, base);
   if (before !== null && before.seq <= named.seq && before.hash !== named.hash)
     return baseByTerms(store, replaced, before, later);
-  // A leader withdraws its standbys' grants by raising the number `issue`. Here the leader did so right after
-  // the candidate base, and yet the replaced side has later payloads with the old `issue`. That is possible
-  // only if the leader was restored from a backup, so the common base is unknown.
+  // A leader withdraws its standbys' grants by raising the counter `issue` in its payloads. Suppose that the
+  // leader's history raises `issue` right after `base`, while the history of `replaced` goes on from `base`
+  // with the old `issue`. One leader can have signed both only if it was restored from a backup. It is then
+  // unknown where the two histories diverged.
   const endsIssue = later.some(
     ({ after, leader_fp }) => after?.hash === named.hash && leader_fp === base.leader_fp,
   );
@@ -142,16 +146,16 @@ function isDatedLater(payload: Payload, replaced: Payload): boolean {
 }
 
 /**
- * Finds the common base when the sides diverged because the leader was restored from a backup. It compares
- * the payloads' dates, and assumes that everything published after the restore is dated later than everything
- * published before it.
+ * Finds the last payload that the history of `replaced` shares with the leader's history, if the two diverged
+ * because the leader was restored from a backup. It compares the payloads' dates. It assumes that every
+ * payload published after the restore has a later date than every payload published before the restore.
  */
 function baseByDates(store: GroveStore, { replaced, current, rival, ownFromSeq }: Sides): CommonBase {
   const other = rival ?? oldestFrom(store, replaced.seq + 1) ?? current;
   const endedMs = Math.min(createdMs(replaced), createdMs(other));
-  // Usually the replaced payload is from before the restore. But it may be from after the restore, while the
-  // history holds the payloads from before. The dates in the history then do not show which version the
-  // backup had, so the base cannot be exact.
+  // The leader was restored from a backup, and usually `replaced` was published before that restore. But it
+  // can be the other way round: `replaced` is from after the restore, and the stored history is from before.
+  // The stored dates then do not show which version the backup had, so the result cannot be exact.
   let isExact = ownFromSeq !== undefined || rival === null || createdMs(rival) >= createdMs(replaced);
   let aboveSeq = ownFromSeq ?? replaced.seq;
   for (const { signed } of storedVersions(store, aboveSeq)) {
@@ -180,8 +184,8 @@ export function oldestFrom(store: GroveStore, seq: number): Payload | null {
 }
 
 /**
- * Finds the first stored payload after `replaced` that belongs to another chain of terms, for example because
- * the leader has changed.
+ * Finds the first stored payload after `replaced` that has a different term chain, for example because the
+ * leader has changed.
  */
 function turnAfter(store: GroveStore, replaced: Payload): Payload | null {
   let turn: Payload | null = null;

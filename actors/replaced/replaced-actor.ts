@@ -52,14 +52,14 @@ const roundMs = 10_000;
 const retryMsMin = 15_000;
 const retryMsMax = 10 * 60_000;
 /**
- * How long a node keeps another member's claim. This is longer than `retryMsMax`, so the claim stays as long
- * as that member repeats it.
+ * How long a node remembers a claim (that a payload was replaced) which it relays for another member. This is
+ * longer than `retryMsMax`, so the claim stays as long as that member repeats it.
  */
 const relayedMs = 15 * 60_000;
 const claimsMax = 256;
 /**
- * The most claims that this node keeps for any one peer. After the leader has settled a claim, the claim
- * counts towards this limit for up to `roundMs` more.
+ * The most claims about replaced payloads that this node keeps for any one peer. A claim that the leader has
+ * settled still counts towards this limit for up to `roundMs`.
  */
 const claimsPerPeerMax = 32;
 /**
@@ -73,10 +73,13 @@ const wantsPerRoundMax = 3;
  * times come from the monotonic clock.
  */
 interface Claim extends ReplacedClaim {
-  /** When this node next sends the claim; null for a claim of another member. */
+  /** When this node next sends the claim. Null if this node only relays the claim for another member. */
   dueMs: number | null;
   retryMs: number;
-  /** The peer that sent the newer payload, and whether it has been asked if it held the replaced one. */
+  /**
+   * The peer that sent the replacing payload. `isAsked` is set once this node has asked that peer whether it
+   * held the replaced payload too.
+   */
   sender: { readonly fingerprint: string; isAsked: boolean } | null;
   /** When the claim's current round began. The claim is forwarded at most once in each round. */
   roundAtMs: number;
@@ -119,10 +122,10 @@ class ClaimRelay {
   readonly #needs: ReplacedNeeds;
   readonly #self: AnyActorRef;
   readonly #claims = new Map<string, Claim>();
-  /** Schedules `claims.due` to arrive within the given delay. */
+  /** Schedules the event `claims.due` to arrive within the given delay. */
   readonly #wakeIn: (delayMs: number) => void;
   #leader: string | null = null;
-  /** The peer that sent the last payload. */
+  /** The fingerprint of the peer that sent the most recently received payload. */
   #sender: string | null = null;
   #published: OwnRun | null = null;
 
@@ -138,8 +141,8 @@ class ClaimRelay {
       return;
     }
     const { membership, revoked } = noticesOf(this.#self.system).supervisor;
-    // A removed node forgets its claims in memory, but keeps its stored list of replaced payloads. It makes
-    // the claims again if it becomes a member again.
+    // A removed node forgets the claims that it has in memory, but keeps its stored list of replaced
+    // payloads. If the node later becomes a member again, it sends new claims for that list.
     if (membership === null || revoked || event.type === 'grove.left') {
       this.#claims.clear();
       this.#published = null;
@@ -157,8 +160,9 @@ class ClaimRelay {
   }
 
   /**
-   * Acts on the stored list of replaced payloads. A member starts a claim for each of them. The leader judges
-   * them itself, and sends any verdict that has changed to its peers.
+   * Acts on the stored list of replaced payloads. A member starts a claim for each payload, to tell the
+   * leader about it. The leader instead checks the payloads for lost changes itself, and sends its peers any
+   * verdict that has changed.
    */
   #readRows(membership: Membership): void {
     const { store } = this.#needs.ports;
@@ -179,9 +183,10 @@ class ClaimRelay {
       const claim = this.#claims.get(key) ?? this.#open(ours);
       if (claim.dueMs !== null) continue;
       claim.dueMs = this.#nowMs + firstWaitMs;
-      // If it is unclear whether the payload was lost, first ask the peer that sent the newer payload. But do
-      // not ask a peer that the replaced payload had removed. That peer could hide its own removal by
-      // answering `held`, which would stop this node from telling the leader.
+      // If it is unclear whether the replaced payload was lost, first ask the peer that sent the newer
+      // payload whether it held the replaced one too. If that peer answers `held`, this node does not tell
+      // the leader. So never ask a peer that is not a member in the replaced payload: it could use that
+      // answer to hide its own removal.
       if (!ours.left_out && this.#sender !== null && lists(store, ours, this.#sender))
         claim.sender = { fingerprint: this.#sender, isAsked: false };
       this.#wakeIn(firstWaitMs);
@@ -207,9 +212,10 @@ class ClaimRelay {
   }
 
   /**
-   * Called when a peer connects. It sends the peer all claims that have no verdict yet, because the new link
-   * may lead to the leader. If the peer is the leader itself, it also gets the claims whose verdict is not
-   * `settled` yet. A leader that was restored from a backup has forgotten those verdicts.
+   * Called when a peer connects. The new link may lead to the leader, so the peer is sent all claims that the
+   * leader has not answered with a verdict yet. If the peer is the leader itself, it is also sent the claims
+   * with any verdict other than `settled`. The leader may have been restored from a backup, and have
+   * forgotten those verdicts.
    */
   #welcome(membership: Membership, fingerprint: string): void {
     if (membership.role === 'leader') return;
@@ -231,16 +237,16 @@ class ClaimRelay {
     const claim = this.#claims.get(keyOf(message));
     if (message.step === 'asked') {
       // The peer asks whether this node held the replaced payload too. The answer `held` tells the peer that
-      // it need not report the payload to the leader. This node becomes responsible for that, because it has
-      // replaced the same payload or soon will.
+      // it need not report the payload to the leader. This node takes over that duty, because the same
+      // payload has been replaced here as well, or soon will be.
       const hasHeld = this.#needs.ports.store.payloadAt(message.seq)?.version.hash === message.hash;
       const isLeftOut = this.#claims.has(keyOf({ ...message, left_out: true }));
       if (hasHeld && !isLeftOut) this.#send(membership, [peer], wordOf(message, 'held'));
     } else if (message.step === 'held') {
       if (claim?.sender?.fingerprint !== peer || claim.verdict !== null) return;
       this.#noteRow(claim, 'closed');
-      // The peer has taken over the reporting, so this node stops sending the claim as its own. If other
-      // peers have sent the same claim, keep the entry, because this node still relays the claim for them.
+      // The peer will tell the leader about the replaced payload, so this node stops sending its own claim.
+      // If other peers have sent the same claim, keep the entry in order to relay the claim for them.
       Object.assign(claim, { dueMs: null, sender: null });
       if (claim.tellers.length === 0) this.#claims.delete(keyOf(claim));
     } else if ('signature' in message) {
@@ -282,8 +288,9 @@ class ClaimRelay {
       else if (claim.wanters.length === 1) this.#send(membership, claim.tellers.slice(0, 1), verdict);
       return;
     }
-    // Close the stored record of the replaced payload only if the verdict is `settled`. While the record
-    // stays open, this node also sends the claim to any later leader.
+    // Close the stored record of the replaced payload only if the leader's verdict is `settled`, which means
+    // that nothing is left to do. While the record stays open, this node also sends the claim to any later
+    // leader.
     if (claim.dueMs !== null) this.#noteRow(claim, verdict.step === 'settled' ? 'closed' : 'left-out');
     claim.verdict = verdict;
     this.#send(membership, claim.tellers, verdict);
@@ -337,8 +344,8 @@ class ClaimRelay {
 
   #beginRound(claim: Claim): void {
     Object.assign(claim, { roundAtMs: this.#nowMs, tellers: [], wanters: [] });
-    // If this node makes the claim itself, postpone its next repeat. The claim is being sent in this round
-    // anyway, either by this node or by another member that held the same payload.
+    // If this is the node's own claim, postpone its next retry. The claim is on its way to the leader right
+    // now, sent either by this node or by another member that held the same payload.
     if (claim.dueMs !== null) claim.dueMs = this.#nowMs + claim.retryMs;
   }
 
@@ -403,9 +410,9 @@ class ClaimRelay {
 }
 
 /**
- * Whether this node has to report this replaced payload to the leader. The only exception is a record in the
- * state `claimed`, which is left from a time when this node was the leader. A member had claimed the payload
- * but never sent it, so this node has nothing to report.
+ * Whether this node has to report this replaced payload to the leader. It has to, unless the record is in the
+ * state `claimed`. Such a record is left from a time when this node was the leader. A member told it about
+ * the payload but never sent the payload, so this node has nothing to report.
  */
 function isToTell({ state }: ReplacedRow): boolean {
   return state !== 'claimed';

@@ -46,8 +46,8 @@ export interface Host {
   diagnoseSelf(): SelfDiagnosis | null;
   /**
    * Passes one request of the command `run` to the helper program that runs as root, and calls `done` with
-   * the answer. If the failure is temporary, so that sending the request again may work, `done` is not called
-   * at all. By default, every request is refused.
+   * the answer. After a temporary failure, `done` is not called at all, because the request may succeed when
+   * it is sent again. By default, every request is refused.
    */
   passRun(turn: HelperTurn, done: (answer: Result<string, string>) => void): void;
   /**

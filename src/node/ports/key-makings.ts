@@ -4,8 +4,8 @@
  */
 
 /**
- * Records who created a token or authorised a key. `fingerprint` and `label` identify that operator's own
- * key.
+ * Records which operator created a token or authorised a key. `fingerprint` and `label` identify that
+ * operator's own key.
  */
 export interface Making {
   /** The id of the token that was created, or the fingerprint of the key that was authorised. */

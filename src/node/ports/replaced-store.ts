@@ -6,13 +6,13 @@
 import type { UndoneChanges } from '../protocol/leaders/undone.ts';
 
 /**
- * How far the handling of a replaced payload has got:
- * - `doubted`: the payload was replaced on this node, which cannot tell whether its changes are lost. The
- *   leader has not given its verdict yet.
+ * The state of a replaced payload, whose changes may have been lost:
+ * - `doubted`: the payload was replaced on this node, and this node cannot tell whether the changes are lost.
+ *   The leader has not given its verdict yet.
  * - `left-out`: the payload was replaced on this node, and the grove went on without it. The leader has not
  *   settled the matter yet.
- * - `claimed`: this node leads, a member has reported the payload as replaced, and the leader is waiting to
- *   receive it.
+ * - `claimed`: this node leads, a member has reported the payload as replaced, and this node is waiting to
+ *   receive the payload.
  * - `undone`: this node leads, and has found that some of the payload's changes are no longer in force.
  * - `closed`: nothing is left to do, or the operator has dismissed the problem.
  */

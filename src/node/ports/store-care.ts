@@ -8,7 +8,7 @@ import { declareNote } from './notes.ts';
 
 export type { Healing, RejoinRoute };
 
-/** The number of the newest recovery file that was made from this database. */
+/** The serial number of the newest recovery file that was made from this database. */
 export const recordSerialNote = declareNote<number | undefined>('recordSerial', undefined);
 /**
  * What a member needs in order to find its grove again after it has rebuilt its database. It stays stored
@@ -42,8 +42,8 @@ export interface StoreCondition {
    */
   readonly damage: string | null;
   /**
-   * Set if only a single failed call points to `damage`, so the cause may be just a temporary read error. The
-   * store has not checked all pages of the database yet.
+   * Set if `damage` was inferred from a single failed call, and the store has not checked all pages of the
+   * database yet. The cause may be just a temporary read error.
    */
   readonly isUnchecked?: true;
   /** Describes the damage that was repaired when the store was last opened. Null if there was none. */
@@ -59,8 +59,8 @@ export type StoreNews =
    */
   | 'checked'
   /**
-   * The store should be reopened, because the database is damaged, its disk accepts writes again, or lost
-   * data is readable again. This news is repeated until `reopen` is called.
+   * The store should be reopened. Either the database is damaged, or the disk accepts writes again, or lost
+   * data is readable again. The store keeps sending this notification until `reopen` is called.
    */
   | 'reopen-due';
 
@@ -68,8 +68,8 @@ export interface StoreCare {
   /** The store's current condition. The call reads no file. */
   condition(): StoreCondition;
   /**
-   * Calls `tell` with the store's news, but never during another call of the store. Returns a function that
-   * ends the watch.
+   * Calls `tell` with each notification from the store, but never during a call of another method of the
+   * store. Returns a function that stops the notifications.
    */
   watch(tell: (news: StoreNews) => void): () => void;
   /**

@@ -36,8 +36,8 @@ export interface GroveFloor {
   readonly leaderFingerprint: string;
   readonly seqMax: number;
   /**
-   * The term chain of the version `seqMax`, which is the sequence of leaders' terms that led to it. The field
-   * is called `line` because the database and the recovery file use that name.
+   * The term chain of the version with the number `seqMax`. A term chain lists the leaders' terms that led to
+   * a version. The field is called `line` because the database and the recovery file use that name.
    */
   readonly line?: string;
 }
@@ -75,7 +75,10 @@ export interface FollowedRows {
    * overrides the grove's value.
    */
   readonly params: readonly Param[];
-  /** The node's label in the form of a param. If this is absent, the stored label stays unchanged. */
+  /**
+   * Facts about the node that are stored like params. The only such fact is its label. If this is absent, the
+   * stored label stays unchanged.
+   */
   readonly facts?: readonly Param[];
 }
 
@@ -123,7 +126,10 @@ export interface PayloadCommit extends FollowedRows {
   readonly roleExposures?: readonly Exposure[];
   /** The labels that members lose with this payload, because it removes or renames them. */
   readonly formerLabels?: readonly string[];
-  /** The notes that change with this payload. */
+  /**
+   * Updates to the notes, which are facts about the grove that no payload contains. They are written in the
+   * same transaction as the payload.
+   */
   readonly notes?: NoteChanges;
   /** When this node stored the payload, in RFC 3339 UTC. */
   readonly receivedAt: string;
@@ -138,8 +144,9 @@ export interface PayloadCommit extends FollowedRows {
    */
   readonly replacesSameSeq: boolean;
   /**
-   * After a change of leader, the new payload may continue from an older version. This is then the number of
-   * the newest stored payload that it builds on. All later stored payloads are set aside.
+   * Set if the new payload continues from an older version than the one in force, as can happen after a
+   * change of leader. It is the number of the newest stored payload that the new one builds on. All later
+   * stored payloads are set aside.
    */
   readonly sharedUpTo?: number;
   /**
@@ -197,7 +204,8 @@ export interface ParamRow extends Param {
 }
 
 /**
- * One address in the address book. An address that was only heard from a peer never replaces a verified one.
+ * One address in the address book. An address that was only learned from another peer never replaces a
+ * verified address.
  */
 export type AddressRow = SavedRow['addresses'][number];
 
@@ -212,7 +220,7 @@ export interface ReportRow {
   readonly report: Report;
   /** When the report arrived, by this node's clock, in RFC 3339 UTC. */
   readonly heardAt: string;
-  /** Since when the member's reports have shown the same version, apps and problems. */
+  /** The time since which the member's reports have shown the same version, apps and problems. */
   readonly since: string;
   /** On the leader: the version in the first report that the leader received from this member. */
   readonly firstSeq?: number | undefined;
@@ -290,8 +298,9 @@ export interface LeadingKeyRow {
   readonly label: string | null;
   /**
    * A former standby may still hold a grant, and could use it to take over. This is the term chain that its
-   * payloads would then have, which decides whether they outrank the current leader's. With several grants,
-   * it is the highest such chain. Null if the key has no grant.
+   * payloads would then have. The term chain decides whether those payloads would win against the current
+   * leader's payloads. If the key has several grants, this is the highest of their term chains. Null if the
+   * key has no grant.
    */
   readonly termChain: string | null;
   /** The operator said that the machine with this key is destroyed. */
@@ -351,7 +360,9 @@ export interface GroveStore extends ReplacedStore, NotesStore {
    */
   setAsideAt(name: number | string): SetAsideVersion | null;
 
-  /** The keys of former leaders and standbys. A term is included only if this node saw it end. */
+  /**
+   * The keys of former leaders and standbys. A former leader is included only if this node saw its term end.
+   */
   leadingKeys(): readonly LeadingKeyRow[];
   /**
    * Records that the machine with this key was destroyed. If a later payload removes the same key again, the

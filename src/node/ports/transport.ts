@@ -11,7 +11,8 @@ import type { PeerTarget } from '../protocol/dialling/plan-round.ts';
 /** Why a link ended. */
 export interface LinkClosed {
   /**
-   * Who ended it: this side, the peer's application, or the network underneath (time-out, reset, TLS alert).
+   * Who ended the link: this side, the peer's application, or the network underneath (time-out, reset, TLS
+   * alert).
    */
   readonly by: 'us' | 'peer' | 'transport';
   /**
@@ -91,9 +92,9 @@ export interface Link {
    */
   readonly arrivingBytesMax?: number;
   /**
-   * A counter for measuring the progress of a payload's transfer. It is the total size of all complete lines
-   * of 1 KiB or more, plus `arrivingBytes`. Shorter lines are not counted once they are complete, so that
-   * small messages do not look like progress.
+   * A byte counter that shows whether a payload's transfer makes progress. It adds up all received lines of 1
+   * KiB or more, and the part of the current line that has arrived (`arrivingBytes`). Complete lines below 1
+   * KiB are left out, so that small messages do not look like progress.
    */
   readonly receivedBytes?: number;
   /**
@@ -103,9 +104,10 @@ export interface Link {
    */
   send(line: Uint8Array): boolean;
   /**
-   * Starts the delivery of frames for files, beginning with those that arrived earlier. A later call replaces
-   * the handler. Call it only if the peer has announced that it supports files, because any other peer closes
-   * the link. The method is absent if the link cannot carry files.
+   * Starts delivering the frames of the link's stream for files, beginning with the frames that arrived
+   * earlier. A later call replaces the handler. Call it only if the peer has announced that it supports
+   * files, because a peer without that support would close the link. The method is absent if the link cannot
+   * carry files.
    */
   openFiles?(handler: FileHandler): void;
   /**
@@ -160,9 +162,9 @@ export type TrustVerdict = null | { readonly code: number; readonly reason: stri
 export interface Introduction {
   /** The fingerprint of the node that answered, proved by the handshake. Null if no node answered. */
   readonly fingerprint: string | null;
-  /** The line that the node sent, or null if it sent no complete line. */
+  /** The line that the answering node sent, or null if it sent no complete line. */
   readonly line: Uint8Array | null;
-  /** The number of bytes that the node sent after the handshake. */
+  /** The number of bytes that the answering node sent after the handshake. */
   readonly bytes: number;
 }
 
