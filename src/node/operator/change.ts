@@ -34,7 +34,7 @@ export type SettledFields<Field extends string> = string extends Field
   ? { readonly [key: string]: Json }
   : Pick<Settled, Field & keyof Settled>;
 
-/** This list and the next ones name the documented fields of an answer, one list for each kind of command. */
+/** Each of the following lists names the documented fields in the answer to one kind of command. */
 export const membershipFields = ['grove_id', 'seq', 'leader_fp', 'already_member'] satisfies (keyof Joined)[];
 export const joined = [...membershipFields, 'members_back'] satisfies (keyof Joined)[];
 export const countedFields = ['seq', 'members_count'] satisfies (keyof MemberListChanged)[];
@@ -90,13 +90,13 @@ export async function change<Field extends string>(
 /**
  * Sends a change that was requested with a remote operator key or an enrolment token.
  *
- * The leader may have been started from an old copy of its data, in which a revoked key or token is still
- * valid. The leader finds that out while it catches up with its members, and the change may have to wait for
- * that. If the copy turns out to be outdated, the leader suspends remote keys and ends its tokens. The
- * waiting change must then not be published.
+ * The leader may have been started from a copy of its database. If that copy is outdated, a key or token that
+ * was revoked later is still valid in it. The leader finds out only when it hears from its members, and a
+ * change may be waiting until then. If the copy is outdated, the leader suspends remote keys and withdraws
+ * its tokens, and the waiting change must not be published.
  *
- * So the first attempt succeeds only if the version from the copy is still in force. If another version came
- * first, the change is sent again, unless the copy has turned out to be outdated.
+ * So the first attempt is conditional: it succeeds only if the version that the copy held is still in force.
+ * If another version came first, the change is sent again, unless the copy has turned out to be outdated.
  */
 export async function unlessOutdated<Value>(
   { store, system }: ServedNode,
@@ -106,8 +106,9 @@ export async function unlessOutdated<Value>(
   const copy = store.note(copyNote);
   const isUnproven = copy !== null && (copy.isOutdated || copy.seq === system.membership?.version.seq);
   if (!isUnproven || command.change.kind === 'take-over') return send(command);
-  // The first attempt must expect the version from the copy. If the caller expects a different version, both
-  // conditions cannot hold. Then expect version 0, which never exists, so that this attempt fails.
+  // The leader runs on a copy of its database, so the first attempt is conditional on `copy.seq`, the version
+  // that the copy held. If the caller expects a different version, the two conditions contradict each other.
+  // In that case expect version 0, which never exists, so that the attempt fails.
   const expectSeq = (command.expectSeq ?? copy.seq) === copy.seq ? copy.seq : 0;
   const outcome = await send({ ...command, expectSeq });
   const isOvertaken = !outcome.ok && outcome.reason.details?.current_seq !== undefined;
@@ -133,9 +134,9 @@ function withdrawsGrant({ node }: Caller, wanted: Change): boolean {
 
 // i[impl guards.listed]
 /**
- * Builds the refusal for a change that is blocked by one of `objections`. The publisher has guards of its
- * own, but a blocked change never gets that far. So their objections are added here, and the operator sees
- * all of them at once.
+ * Builds the refusal for a change that is blocked by `objections`, the refusals from the checks made so far.
+ * The publisher has guards of its own, but a blocked change never reaches the publisher. So those guards are
+ * checked here too, and the operator sees all refusals at once.
  */
 async function refuseGuarded(
   { node }: Caller,

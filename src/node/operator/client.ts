@@ -65,7 +65,7 @@ export interface EventSubscription {
    * arrives, the reader can subscribe again from this id.
    */
   readonly since: string;
-  /** Resolves after the last event. */
+  /** Resolves after the subscription has delivered its last event. */
   readonly ended: Promise<void>;
   close(): void;
 }
@@ -84,15 +84,15 @@ export interface ConnectOptions {
   /** The name of the system user who sends the requests. Set it only for a node on the same machine. */
   readonly user?: string;
   /**
-   * If the node's release is too old, the client throws `node_too_old` before any request that could change
-   * something.
+   * If true, and the node's release is too old, the client throws `node_too_old` before it sends any request
+   * that could change something.
    */
   readonly refusesOld?: boolean;
 }
 
 /**
- * Options to connect to whichever node answers. That is safe only if the request is encrypted for its real
- * recipient, and the answer is signed.
+ * Options for connecting without checking the node's fingerprint. That is safe only if the request is
+ * encrypted for its real recipient, and the answer is signed.
  */
 type ConnectToAnyOptions = Omit<ConnectOptions, 'fingerprint'> & { readonly fingerprint: null };
 type Connected = Omit<ConnectOptions, 'fingerprint'>;
@@ -181,8 +181,8 @@ function clientOn(connection: Connection, options: Connected): OperatorClient {
     }
     const envelope = { method, actor, user: options.user, accept: acceptFor(method), params };
     const answer = await send(envelope, signal);
-    // If the node's release is still unknown, the answer was a refusal, because refusals do not name the
-    // release. Ping the node to find out, since it may have refused only because it is too old.
+    // Only a successful answer names the node's release. If the release is still unknown here, the node has
+    // refused the request, possibly because the node is too old. Ping it to find out.
     if (!isAccepted) await ping();
     const withKnownGuards = answer.ok ? null : withoutNewerGuard(params, answer.reason.details?.field);
     return withKnownGuards === null ? answer : request(method, withKnownGuards, actor, signal);
@@ -202,8 +202,8 @@ function clientOn(connection: Connection, options: Connected): OperatorClient {
     }
   }
   return {
-    // Open feeds one at a time. The node opens a new stream for each feed, and the client could not tell
-    // which of several requests a stream belongs to.
+    // Open feeds (the live updates for inspector pages) one at a time. The node opens a new stream for each
+    // feed. With several requests pending, the client could not tell which stream belongs to which request.
     openFeed: () => {
       const opened = openingFeed.then(openFeed, openFeed);
       openingFeed = opened;
@@ -252,7 +252,8 @@ function withoutNewerGuard(params: Json, refusedField: Json | undefined): { [key
   if (!isObject(params) || !Array.isArray(params.accept)) return null;
   const { accept, ...others } = params;
   const isKnown = (code: Json | undefined) => guardCodes.some((known) => known === code);
-  // An older node may refuse the whole field `accept`, because the method has no guards in its release.
+  // An older node may refuse the whole field `accept`, because in that node's release the method has no
+  // guards.
   if (refusedField === 'accept' && accept.every(isKnown)) return others;
   const code = accept.find((_code, index) => refusedField === `accept.${index}`);
   return isKnown(code) ? { ...others, accept: accept.filter((other) => other !== code) } : null;

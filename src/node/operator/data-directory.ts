@@ -157,8 +157,8 @@ export function unreadable(
   const code = (cause as NodeJS.ErrnoException).code;
   if (code === 'ENOENT') {
     if (isService(directory)) return `no node is running in ${directory}: ${startService}`;
-    // The user may have meant the node of the system service, whose data directory is the default only for
-    // root.
+    // The user may have meant the node that runs as the system service. Only root gets that node's data
+    // directory by default.
     if (!existsSync(directory) && existsSync(serviceDirectory))
       return `no node is running in ${directory}. The node of this machine has its data in ${serviceDirectory}: for that one, run this with sudo and without --data-dir`;
     return (

@@ -37,7 +37,8 @@ export function downgradeWindowProblem({ dataDir }: NodeView): Problem | null {
     if (lstatSync(path, { throwIfNoEntry: false }))
       return problem(parseTimestamp(readTextFile(path, bytesMax).trim()));
   } catch (error) {
-    // The file exists but cannot be read. Report the problem anyway, without the time at which it should end.
+    // The upgrade's marker file exists but cannot be read. Report the problem anyway, without the time at
+    // which the upgrade expects to finish.
     if (!isCode((error as Error).cause, 'ENOENT')) return problem(null);
   }
   return null;

@@ -6,8 +6,8 @@ import { promisify } from 'node:util';
 import { constants, gunzipSync, gzip, gzipSync } from 'node:zlib';
 
 /**
- * The methods whose answers are long lists. Most list members, while a command waits for a rollout. The last
- * one lists hashes, at the start of an upload.
+ * The methods whose answers are long lists. The first three list members, and are called while a command
+ * waits for a rollout. `/grove/sources/begin` lists hashes at the start of an upload.
  */
 const listingMethods = ['/grove/rollout', '/grove/rollout/change', '/grove/trial', '/grove/sources/begin'];
 /**

@@ -11,7 +11,7 @@ import type { HistoryEntry } from './results.ts';
 
 type Entry = Omit<HistoryEntry, 'actor'>;
 
-/** How many values a cache holds, which is more than the number of versions in a store. */
+/** How many values a cache holds. The limit is higher than the number of versions that a store keeps. */
 const cachedMax = 512;
 /**
  * The largest entry that is cached. Larger ones are built anew each time, so that the cache stays within a
@@ -20,8 +20,8 @@ const cachedMax = 512;
 const entryCharactersMax = 16_384;
 
 /**
- * Keeps a separate cache for each store. A cache key identifies the stored versions from which its value was
- * derived, so no value can go stale.
+ * Keeps a separate cache for each store. Each cached value is derived from stored versions, and its cache key
+ * identifies exactly those versions. So no value can go stale.
  */
 export class StoreCache<Value> {
   readonly #byStore = new WeakMap<GroveStore, Map<string, Value>>();
@@ -100,9 +100,8 @@ export function setAsideEntry(
 }
 
 /**
- * To list the changes of a discarded (set-aside) version, it must be compared with its predecessor. This
- * finds the newest stored version that can have been that predecessor. Versions from a later leader are
- * skipped, even if they have lower numbers.
+ * Finds the predecessor of a discarded (set-aside) version, which is needed to list that version's changes.
+ * It takes the newest stored version with a lower number, but skips versions that a later leader published.
  */
 function versionBelow(store: GroveStore, { version }: StoredVersion): StoredVersion | null {
   const before = (beforeSeq: number) => store.history({ limit: 1, beforeSeq })[0] ?? null;

@@ -20,9 +20,8 @@ import type { PeerStatus, ServedNode } from './served-node.ts';
 
 const ownAddressesMax = 8;
 /**
- * In an invite, the addresses of at most this many other members come before this node's own private
- * addresses. An invite holds only a limited number of addresses, so more members would push the node's own
- * out.
+ * In an invite, at most this many other members are listed before this node's private addresses. An invite
+ * holds only a limited number of addresses, so more members would leave no room for those private addresses.
  */
 const earlyMembersMax = 3;
 

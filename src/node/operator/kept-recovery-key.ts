@@ -87,8 +87,8 @@ const auditLinesRead = 1_000;
 /**
  * Called at the node's start. Earlier releases did not record where the recovery key is kept, so this
  * function works it out and records it. If this node created the key and no longer has the file, the operator
- * must have moved the key out. The exception is a node that was restored from a backup, because backups do
- * not contain the file.
+ * must have moved the key off the node. That conclusion does not hold after a restore from a backup, because
+ * backups do not contain the file.
  */
 export function noteEarlierKeyPlace(
   parts: NodeView,

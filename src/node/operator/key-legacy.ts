@@ -3,8 +3,8 @@
  * is revoked. This file calls them the key's legacy.
  *
  * The node stores only which key created what, and derives the legacy from those records. So the legacy is
- * found no matter how the key was removed, even by an edit of `authorized_keys`. A legacy of tokens also ends
- * by itself when the last token expires.
+ * found no matter how the key was removed, even by an edit of `authorized_keys`. An expired token drops out
+ * of the legacy automatically.
  */
 
 import type { Named } from '../../support/text/index.ts';
@@ -39,14 +39,15 @@ export function noteMade(call: MethodCall, made: string): void {
 }
 
 /**
- * Finds the still valid keys and tokens that the key `maker` created, directly or through keys that it
- * authorised. The key `spared` is left out, and so is everything that `spared` created.
+ * Finds the keys and tokens that the key `maker` created and that are still valid. This includes those that
+ * were created in turn by a key that `maker` authorised. The key `spared` is left out, and so is everything
+ * that `spared` created.
  */
 export function legacyOf(sources: Sources, maker: string, spared?: string): KeyLegacy {
   const makings = sources.keys.makings.list();
   const reached = new Set([maker]);
-  // A loop over a `Set` also visits the entries that are added during the loop, so this follows chains of
-  // keys.
+  // A loop over a `Set` also visits the entries that are added during the loop. So if key A authorised B, and
+  // B authorised C, the loop reaches C too.
   for (const key of reached)
     for (const { made, fingerprint } of makings)
       if (fingerprint === key && made !== spared) reached.add(made);
@@ -65,7 +66,7 @@ export function legacyOf(sources: Sources, maker: string, spared?: string): KeyL
   };
 }
 
-/** Lists the revoked keys that created a token or authorised a key that is still valid. */
+/** Lists the revoked operator keys that have left a valid token or an authorised key behind. */
 export function revokedWithLegacy(sources: Sources): readonly RevokedKey[] {
   const makers = new Map(sources.keys.makings.list().map(({ fingerprint, label }) => [fingerprint, label]));
   return [...makers]

@@ -35,8 +35,8 @@ export function parseKeysFile(bytes: Uint8Array): {
     const line = index + 1;
     const content = text.trim();
     if (content === '' || content.startsWith('#')) continue;
-    // In a file with the wrong encoding, only the label is garbled. The fingerprint is ASCII, so report the
-    // problem but still accept the key.
+    // A wrong encoding of the file can garble the label, but not the fingerprint, which is ASCII. So report
+    // the problem, but still accept the key.
     if (!decoded.ok && content.includes('\ufffd'))
       problems.push({
         line,

@@ -2,8 +2,8 @@
  * Watches `authorized_keys` for changes.
  *
  * Normally it watches the whole directory, because editors replace a file by renaming another file over it.
- * But the database is in the same directory, so every database write then wakes the node. After many such
- * writes, it therefore watches only the file for a while.
+ * But the database is in the same directory, so every database write wakes the node. After many such writes,
+ * the watcher therefore switches to the keys file alone for a while.
  */
 import { type FSWatcher, lstatSync, watch } from 'node:fs';
 import { basename, dirname } from 'node:path';

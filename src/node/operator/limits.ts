@@ -32,8 +32,8 @@ export type OperatorLimits = Readonly<typeof operatorLimits>;
 
 // g[impl capacity.bounds]
 /**
- * Returns the limits for a grove whose versions may be up to `capacityBytes` large. The size limit of a
- * request grows with that capacity, so that one request can fill a whole version. The request's deadline
+ * Returns the limits for a grove in which a version may have up to `capacityBytes` bytes. The size limit of a
+ * request grows with `capacityBytes`, so that one request can fill a whole version. The request's deadline
  * grows by the same factor.
  */
 export function operatorLimitsOf(capacityBytes = 0, limits = operatorLimits): OperatorLimits {

@@ -138,8 +138,8 @@ export function result<Value>(): ResultType<Value> {
  * If a handler returns a field that `result` does not declare, the function's return type is not a `Method`,
  * so the mistake fails to compile.
  *
- * A handler may declare its first argument as just a `Caller`. It can then also be called without the
- * operator server, which is what `node.settings` does.
+ * A handler may declare its first argument as just a `Caller`. The handler can then be called without the
+ * operator server. The API for programs that embed a node (`node.settings`) calls handlers that way.
  */
 export type DefineMethod<Node extends ServedNode> = <
   Value,

@@ -35,9 +35,9 @@ export function leadingKeys(parts: NodeView): readonly LeadingKey[] {
 const grantsBefore = new WeakMap<Payload, readonly GrantedTermChain[]>();
 
 /**
- * Lists the standbys' grants that were in force at the end of each earlier leader's term. Earlier releases
- * did not store these grants separately. So for each term, they are read from the stored payload on which the
- * next term builds.
+ * Lists the standbys' grants that were in force at the end of each earlier leader's term. Earlier releases of
+ * Grove kept no separate record of these grants. So they are read from the history, from the payload that
+ * each new leader took over.
  */
 function grantsInHistory(store: GroveStore, payload: Payload): readonly GrantedTermChain[] {
   return grantsBefore.getOrInsertComputed(payload, () =>
@@ -50,9 +50,9 @@ function grantsInHistory(store: GroveStore, payload: Payload): readonly GrantedT
 
 // g[impl terms.heard]
 /**
- * Whether this node has evidence that a member has ever connected to the grove. A report from the member or a
- * link to it is such evidence. So is any address of the member that no operator entered, because that address
- * can only have been learned from a link to the member.
+ * Whether this node has evidence that a member has ever connected to the grove. The evidence can be a report
+ * from the member, or a link to it. An address of the member also counts, unless an operator entered it. All
+ * other addresses are learned from links to the member.
  */
 export function wasHeard(parts: NodeView, fingerprint: string): boolean {
   if (knownReports(parts).known.get(fingerprint) !== undefined) return true;

@@ -80,9 +80,9 @@ export async function readHistory(
     // version that replaced it, so the replacing version must not be skipped.
     while (heads.length === 0 && skips?.(below - 1)) below -= 1;
     let entry = entryBefore(below);
-    // After skipping some versions, the next one to read may turn out to be damaged. Then read the last
-    // skipped version instead, which is just above it. That entry also includes the changes of the damaged
-    // version.
+    // The skipping has stopped at a version that turns out to be damaged. Read the version just above it
+    // instead, even though that one was skipped. Its entry is built by comparing it with an older, intact
+    // version, so it includes the damaged version's changes.
     if (below < from && entry?.seq !== below - 1) entry = entryBefore(below + 1);
     if (entry === null) break;
     entries.push(entry);

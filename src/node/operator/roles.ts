@@ -17,8 +17,8 @@ export function refuseBelow(
   action: string,
   advice = `an admin can change that with \`keys authorise KEY --role ${needed}\``,
 ): Refused | null {
-  // Refuse only a role that is known to be lower than `needed`, and so let a missing role pass. Calling code
-  // that was written before roles existed passes no role, and counts as `admin`.
+  // Refuse only a role that is known to be lower than `needed`. A missing role passes on purpose: callers
+  // that were written before roles existed give no role, and count as `admin`.
   if (!roles.slice(0, roles.indexOf(needed)).includes(role)) return null;
   const message = `${action} needs the role ${needed}, and this key has the role ${role}: ${advice}`;
   return refuse('unauthorized', message, { role, role_needed: needed });

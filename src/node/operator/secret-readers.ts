@@ -35,8 +35,9 @@ export function watchReaders(
   change: Change,
 ): (after?: Payload | null) => Omit<Changed, 'seq'> {
   const before = change.kind === 'settings' || change.kind === 'trial' ? null : currentPayload(node);
-  // Collect the advice for the next leader before the change. It comes from the leader's status, and after a
-  // hand-over this node may already be a follower, whose status has no such advice.
+  // `forNextLeader` lists the secrets that revoked members may still know. It reads them from this node's
+  // status, which has them only while the node leads. So call it before the change, because after a hand-over
+  // the node may no longer lead.
   const forNext = before === null ? [] : forNextLeader(node, change, before);
   return (after = currentPayload(node)) => {
     if (before === null || after === null || secretsByKey(before).size === 0) return {};
@@ -56,8 +57,8 @@ export function watchReaders(
 // g[impl secret.new-readers]
 /**
  * Describes which members gain or lose access to secrets between `before` and `after`. A field of the result
- * is left out if it is empty. In a dry run, `refusal` may already name a secret and its new readers, and the
- * notes then do not repeat them.
+ * is left out if it is empty. In a dry run, pass the `refusal` that the change would get. If it already names
+ * a secret and its new readers, the notes do not repeat them.
  */
 export function describeReaderChanges(
   before: Payload,
@@ -189,8 +190,8 @@ function exposedInStatus(
 // g[impl secret.former-leaders]
 /**
  * Advises new values for the secrets that a former leader or standby can still read. That member is not
- * removed from the readers automatically. The payload does not show whether an operator chose it as a reader,
- * or whether it became one only through its role. So the operator has to decide.
+ * removed from the readers automatically, because an operator may have chosen it as a reader on purpose. The
+ * payload does not show whether that is so, or whether the member became a reader only through its role.
  */
 function ofFormerLeaders(change: Change, before: Payload, after: Payload): readonly SecretAdvice[] {
   const nextLeader = change.kind === 'hand-over' ? change.fp : after.leader_fp;

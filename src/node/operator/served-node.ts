@@ -12,8 +12,8 @@ import type { NodeView } from './node-view.ts';
 import type { NamedMember } from './settings/types.ts';
 
 /**
- * The node as the operator methods use it. The daemon implements these functions, because they also need the
- * code that deploys apps, or access to the machine.
+ * The node as the operator methods use it. The daemon implements these functions, because they need access to
+ * the machine or to the code that deploys apps.
  */
 export interface ServedNode extends NodeView {
   status(): GroveStatus;
@@ -197,7 +197,10 @@ export type GroveStatus =
       readonly was_dialled: boolean;
       readonly problems: readonly Problem[];
       readonly advice: readonly Advice[];
-      /** The free space in a version. Absent while the stored version cannot be read. */
+      /**
+       * How much room is left below the size limit of a version. Absent while the stored version cannot be
+       * read.
+       */
       readonly room?: Room;
     };
 
@@ -212,9 +215,15 @@ export interface PeerStatus {
   readonly addresses: readonly string[];
   /** An address at which this node or a peer has successfully dialled the member. Absent if none is known. */
   readonly reached_at?: string;
-  /** On the leader: the address that an operator or an invite gave, once the member has connected. */
+  /**
+   * On the leader: the member's address as an operator or an invite gave it. Absent until the member has
+   * connected.
+   */
   readonly given_at?: string;
-  /** The member connects from an address that is not its own, and no dial has reached it. */
+  /**
+   * The member seems to be behind NAT: it connects from an address that is not its own, and no dial has
+   * reached it.
+   */
   readonly behind_nat?: true;
   readonly last_connected_at: string | null;
   readonly last_seen_at: string | null;

@@ -168,9 +168,9 @@ function reachesLeader(
   hub: KnownPeer,
 ): boolean {
   if (connected) return true;
-  // A disconnected member with a private address may no longer be able to reach the leader. It may have been
-  // set up in the leader's own network and then shipped to its site, from where it reaches only the public
-  // hub.
+  // Do not assume that a disconnected member with a private address can still reach the leader. Its machine
+  // may have been set up in the leader's own network, and then shipped to a site from which it can reach only
+  // the public hub.
   if (isInPublic(hub) && isPrivateAddress(address)) return false;
   return last_connected_at !== null && (wasDialled || behind_nat !== true);
 }
@@ -183,8 +183,9 @@ function knowsHub(
   const isListedBy = (version: number) => version > 0 && isListed(listedBy(version) ?? [], hub.fingerprint);
   if (seq === null || !isListedBy(seq)) return false;
   if (running.includes(state) || isListedBy(seq - 1)) return true;
-  // The hub first appears in the last version that the member received. So the hub may have joined only after
-  // the member stopped running, and the member would not know its address. Compare the times to find out.
+  // The member's newest version is the first one that lists the hub. The hub may have connected only after
+  // the member stopped running, and then the member never learned the hub's address. So check that the hub
+  // connected while the member was still running.
   const ranUntil = state === 'off' ? since : heard_at;
   return (
     ranUntil !== null &&

@@ -9,8 +9,8 @@ import { type OperatorRole, refuseBelow } from './roles.ts';
 
 // i[impl request.user]
 /**
- * A request's author is stored together with the system user. This splits it into the two fields that answers
- * have: `actor`, with only the fields that client programs know, and `user`.
+ * The stored author of a request includes the name of the system user. Answers show the two separately, so
+ * this splits the author into `actor` and `user`. `actor` keeps only the fields that client programs know.
  */
 export function whoAsked(asked: RequestActor): AskedBy;
 export function whoAsked(asked: RequestActor | null): AskedBy | { actor: null; user: null };

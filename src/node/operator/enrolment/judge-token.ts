@@ -32,8 +32,8 @@ export function opensGate(use: TokenUse, now: number): boolean {
   if (state === 'valid' || state === 'withdrawn') return state === 'valid';
   const { token, enrolments } = use;
   const endedAt = enrolments.length >= token.usesMax ? enrolments.at(-1)?.at : token.expiresAt;
-  // Use the absolute difference. If the token seems to have ended far in the future, the clock was set back.
-  // The token must not keep letting unknown keys in for all that extra time.
+  // Use the absolute difference, in case the clock was set back. The token then seems to have ended far in
+  // the future, and would otherwise let unknown keys connect until that date.
   return Math.abs(now - (parseTimestamp(endedAt ?? '') ?? 0)) < enrolmentLimits.explainMs;
 }
 
@@ -45,8 +45,8 @@ export function opensGate(use: TokenUse, now: number): boolean {
  */
 export function refusalOfToken(use: TokenUse, fingerprint: string, now: number): Refusal | null {
   const earlier = use.enrolments.find((enrolment) => enrolment.fingerprint === fingerprint);
-  // This machine has already become a member with this token. Current members never get as far as this check,
-  // so it must have been revoked since.
+  // This machine once became a member with this token. Current members never get as far as this check, so the
+  // machine must have been revoked since.
   if (earlier !== undefined && earlier.label !== null) return refuseRevoked;
   const state = stateOfToken(use, now);
   if (state === 'valid' || (state === 'used-up' && earlier !== undefined)) return null;

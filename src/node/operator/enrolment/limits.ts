@@ -40,8 +40,8 @@ export const enrolmentLimits = {
    */
   passedAnswerMsMax: 45_000,
   /**
-   * How many refused machines the leader lists. This limit is for machines that presented one of the leader's
-   * tokens, and the next limit is for all other machines.
+   * How many refused machines the leader lists. `refusedWithTokenMax` counts machines that presented one of
+   * the leader's tokens, and `refusedStrangersMax` counts all others.
    */
   refusedWithTokenMax: 256,
   refusedStrangersMax: 32,

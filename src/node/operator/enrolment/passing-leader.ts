@@ -88,8 +88,8 @@ export function takePassedEnrolments(options: LeaderOptions) {
     if (outcome.ok) withdrawSpentOffer();
   }
   /**
-   * Runs `work` once the actors have finished handling their current event. The listeners below are called in
-   * the middle of that, when the enrolment service cannot use the actors yet.
+   * Runs `work` once the actors have finished handling their current event. The listeners below are called
+   * while an event is being handled, and the enrolment service cannot use the actors at that time.
    */
   function afterStep(work: () => void | Promise<void>): void {
     Promise.resolve()

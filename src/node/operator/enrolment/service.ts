@@ -279,8 +279,8 @@ export class EnrolmentService {
   }
 
   /**
-   * Lists the groups into which tokens put new members. Valid tokens count. So do tokens that are no longer
-   * valid but have been used, unless an operator has withdrawn them.
+   * Lists the groups into which tokens put new members. It looks at all valid tokens. It also looks at
+   * invalid tokens that a machine has used, unless an operator has withdrawn them.
    */
   filledGroups(): readonly string[] {
     const filling = this.list().filter(
@@ -400,9 +400,9 @@ export class EnrolmentService {
     const actor = { kind: 'token', id, display: `enrolment token ${id}` };
     const change = { kind: 'enrol' as const, newcomers, ...(message === null ? {} : { message }) };
     this.#options.publish(change, actor, (outcome) => {
-      // Another change may have been published just before this one, after which a new member cannot join all
-      // of the token's groups. Then no machine was added, so publish again with only the groups that can
-      // still be joined. The retries come to an end, because each attempt has fewer groups.
+      // Another change may have been published just before this one, and made it impossible to join all of
+      // the token's groups. In that case no machine was added. Publish again with only the groups that can
+      // still be joined. This cannot repeat forever, because each attempt has fewer groups.
       const fitting = this.#groupsFor(token);
       const isLeftOut = () => applicants.every(({ fingerprint }) => this.#labelOf(fingerprint) === undefined);
       if (outcome.ok && fitting.joined.length < joined.length && isLeftOut())
@@ -475,9 +475,9 @@ export class EnrolmentService {
     const first = store.machineOf(groveId, fingerprint);
     if (first !== null) return first !== machineId;
     if (fingerprint === control.status().own_fp) return true;
-    // A member that was invited without a token has never sent a machine id to compare with. If that member
-    // has a link, this request must come from a clone, because a member that has joined does not try to
-    // enrol.
+    // No machine id is stored for a member that was invited without a token, so ids cannot reveal its clone.
+    // But a member that has joined does not try to enrol. So if the member has a link now, this request must
+    // come from a clone.
     if (machineId === undefined || this.#labelOf(fingerprint) === undefined) return false;
     const peers = control.peers();
     return peers.ok && peers.value.some((peer) => peer.fingerprint === fingerprint && peer.connected);
@@ -573,8 +573,8 @@ export interface TokenGroups {
 
 /**
  * Decides which of a token's groups a new machine joins. The groups may have changed since the token was
- * created, so that a member can no longer join all of them. They are tried in the token's order, and a group
- * is left out if it cannot be joined together with those chosen so far.
+ * created, and a member may no longer be able to belong to all of them at once. So the groups are tried in
+ * the token's order, and one is left out if it cannot be combined with those already chosen.
  */
 function fitGroups(payload: Payload, groups: readonly string[]): TokenGroups {
   const joined: string[] = [];

@@ -103,7 +103,8 @@ export class TokenEnds {
   #withPresentEnd(token: StoredToken, noteAfterMs: number): StoredToken {
     const [nowMs, elapsedMs] = [this.#options.now(), this.#options.elapsedMs()];
     const byDateMs = (parseTimestamp(token.expiresAt) ?? 0) - nowMs;
-    // A token from an earlier release has no stored remaining time, so assume its whole duration.
+    // A token that an earlier release of Grove created has no stored remaining time. Assume that its whole
+    // duration is left.
     const notedMs = token.leftMs ?? byDateMs + nowMs - (parseTimestamp(token.createdAt) ?? nowMs);
     const known = this.#deadlines.get(token.hash) ?? { atMs: elapsedMs + notedMs, isOfThisRun: false };
     const byDurationMs = known.atMs - elapsedMs;

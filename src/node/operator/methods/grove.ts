@@ -62,7 +62,7 @@ export const groveMethods = {
     result: result<{ readonly withdrawn: boolean }>(),
     run: (call, { request_id }) => execute(call, { type: 'withdraw', requestId: request_id }, ['withdrawn']),
   }),
-  /** Applies a version that was held back for being too far ahead. */
+  /** Applies a version that was parked because its number is too far ahead. */
   '/grove/accept-jump': method({
     role: 'admin',
     params: () => z.strictObject({ seq: seqSchema }),
@@ -106,9 +106,9 @@ export const groveMethods = {
 
 // g[impl dial.told]
 /**
- * Finds the member whose address the operator wants to add. A follower that has no link to the leader also
- * accepts a fingerprint that it does not know. Such a follower may have missed the version that added a new
- * hub with that fingerprint.
+ * Finds the member whose address the operator wants to add. A member that has no link to the leader also
+ * accepts an unknown fingerprint. That fingerprint may belong to a new hub, which was added in a version that
+ * this member has missed.
  */
 function findPeer({ node }: MethodCall, name: string): Result<{ readonly fingerprint: string }, Refusal> {
   const member = findMember(node, name);

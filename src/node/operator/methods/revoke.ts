@@ -54,8 +54,8 @@ export const revokeMethods = {
       const { leader_fp, seq, members } = current.value;
       const stranding = refuseStrandingAll(call.node, keys);
       // If the request has `recovery`, the recovery key is also used to end all earlier rights to lead. Do
-      // that only on the leader, because on any other node the recovery would make that node the leader. On
-      // such a node the revocation is refused further down, with a message that names the leader.
+      // that only on the leader, because a recovery on any other node would make that node the leader. Other
+      // nodes refuse the revocation further down, with a message that names the leader.
       const mayRecover =
         leader_fp === call.node.ownFingerprint && keys.every(({ fingerprint }) => fingerprint !== leader_fp);
       let { expect_seq } = options;
@@ -137,8 +137,8 @@ function findKeys(
 }
 
 /**
- * Finds a former member by name, among those whose keys can still take over the grove. Returns `otherwise` if
- * there is none.
+ * Finds a former member by name, among the former members whose keys can still take over the grove. Returns
+ * the argument `otherwise` if none matches.
  */
 function findRemovedKey({ node }: MethodCall, name: string, otherwise: Found): Found {
   if (!otherwise.ok && otherwise.reason.code !== 'not_found') return otherwise;
@@ -187,7 +187,8 @@ function describeRevoked(
 }
 
 /**
- * The answer has a note about each revoked member's dropped values and groups, for at most this many members.
+ * For each revoked member, the answer has a note about its dropped values and groups. At most this many
+ * members get a note.
  */
 const notesMax = 10;
 

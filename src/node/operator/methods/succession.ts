@@ -58,8 +58,8 @@ export const successionMethods = {
       };
       const before = wantedVersion(call.node);
       // Normally the guard `holding` refuses changes while a leader waits to hear from its members. A
-      // takeover always lifts that guard, because the other members may be unreachable. The supervisor still
-      // listens to those members that it can reach.
+      // takeover always lifts that guard, because the other members may be unreachable. An ordinary takeover
+      // has its own short wait in the supervisor, for the members that can be reached.
       const accept = [...(options.accept ?? []), 'holding'];
       const outcome = await change(call, wanted, { ...options, accept }, membershipFields);
       if (!outcome.ok || !before.ok) return outcome;
@@ -115,8 +115,8 @@ export const successionMethods = {
   }),
   // g[impl terms.key-place]
   /**
-   * Confirms that the caller has this recovery key. That ends the problem `recovery-key-on-node` on a later
-   * leader.
+   * Confirms that the caller has this recovery key. That ends the problem `recovery-key-on-node` on a leader
+   * that did not create the key.
    */
   '/grove/recovery-key/confirm': method({
     role: 'admin',
@@ -163,7 +163,10 @@ export const successionMethods = {
       return { ok: true, value: { grove_id, seq, members_count, invite: text, secrets_to_set, ...summary } };
     },
   }),
-  /** Dismisses the problem about a version's lost changes, or about a healed member's lost data. */
+  /**
+   * Dismisses the problem about a version's lost changes, a healed member's lost data, or a revoked key's
+   * tokens and keys.
+   */
   '/grove/undone/dismiss': method({
     role: 'admin',
     params: () => z.strictObject({ hash: hashSchema }),

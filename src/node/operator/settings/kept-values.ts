@@ -23,9 +23,9 @@ export function membersGetting(grove: Assignments, name: string, on: string | un
 }
 
 /**
- * Returns a note for each member or group whose own value overrides the value on the level `on`. There is no
- * note for an app's empty value, because that only exempts members from the app, and does not keep them on
- * another release.
+ * Returns a note for each member or group whose own value overrides the value on the level `on`. If the param
+ * is a signed app and the overriding value is empty, there is no note. An empty value only exempts members
+ * from the app, and does not leave them on another release of it.
  */
 export function keptValueNotes(grove: Assignments, name: string, on: string | undefined): readonly string[] {
   const notes = narrowerValues(grove, name, on)

@@ -35,8 +35,8 @@ export function readLevel(
   if (!current.ok) return current;
   const level = new Names(current.value).level(named);
   if (!level.ok) return level;
-  // A node records when a value last changed only for the values that apply to the node itself. For other
-  // values, except secrets, `version_seq` is therefore null.
+  // A node records when a value last changed only if the value applies to the node itself. For other values,
+  // `version_seq` is therefore null, unless the value is a secret.
   const changedAt = new Map(
     own.value.map(({ name, group, member, tried = false, version_seq }) => {
       const on = group ?? member?.fingerprint;

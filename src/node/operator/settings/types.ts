@@ -40,7 +40,10 @@ export interface ShownValue extends ValueSource, SecretReaders {
 
 /** A value of another member, or of a group. */
 export interface LevelParam extends ShownValue {
-  /** The version that last changed the value; null for a plain value that does not apply to this node. */
+  /**
+   * The version that last changed the value. Null if the value is not a secret and does not apply to this
+   * node.
+   */
   readonly version_seq: number | null;
 }
 

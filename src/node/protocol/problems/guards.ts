@@ -66,8 +66,8 @@ export function guarded<Code extends GuardCode>(
 // i[impl guards.listed] i[impl guards.accept]
 /**
  * Joins the guards that the request has not accepted into one refusal, with one line for each guard. Returns
- * null if the request has accepted all of them. If one of the objections is an ordinary refusal and not a
- * guard, `--accept` cannot lift it, so only that refusal is returned.
+ * null if the request has accepted all of them. `objections` may also contain an ordinary refusal, which
+ * `--accept` cannot lift. In that case only that refusal is returned.
  */
 export function unacceptedGuards(accepting: Accepting, objections: Objections): Refused | null {
   const refusals = objections.flatMap((objection) => objection?.reason ?? []);

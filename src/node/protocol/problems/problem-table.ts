@@ -81,9 +81,11 @@ export interface ProblemEntry {
 }
 
 /**
- * The grammatical form of a text that follows a member's name. `state`: "off since 19:35". `verb`: "has
- * started again". `deed`, with its own colon: "undid release: the health check failed". `app`: "shop failed
- * once".
+ * The grammatical form of a text that follows a member's name in a message.
+ * - `state` describes the member: "off since 19:35".
+ * - `verb` continues the sentence: "has started again".
+ * - `deed` continues the sentence and contains a colon: "undid release: the health check failed".
+ * - `app` begins with an app's name: "shop failed once".
  */
 export type TextForm = 'state' | 'verb' | 'deed' | 'app';
 
@@ -421,8 +423,8 @@ export const problemTable = {
       misfit: string,
       isUnreadableSecret: boolean,
     ) => {
-      // If the value is a secret that this node cannot read, the text `misfit` already ends with its own
-      // advice, so do not also advise publishing another value.
+      // `misfit` says why the app cannot use the value. For a secret that this node cannot read, `misfit`
+      // already ends with advice, so do not also advise publishing another value.
       const other =
         groveParam === memberLabelName ? 'Rename this member on the leader' : 'Publish another value';
       const remedy = isUnreadableSecret ? 'If the app can do without it,' : `${other}, or`;
@@ -747,7 +749,8 @@ export const problemTable = {
       const steps = hasRecoveryKey
         ? run(recover)
         : say`${run(step('grove recovery-key create', 'FILE'))} and then ${recover}`;
-      // The command names the key by its fingerprint, because a new member may have taken over the label.
+      // The suggested `grove revoke` names the key by its fingerprint, because a new member may now have the
+      // same label.
       return say`${name} was revoked, but its key can still take the grove ${right}. Only a recovery ends that: ${steps} here. If the machine is destroyed, ${run(step('grove revoke', short, '--destroyed'))}`;
     },
   },

@@ -61,9 +61,9 @@ export function problemsOfMembers(
 }
 
 /**
- * Chooses the text that explains why a member is in `state` (`behind` or `failing`). Of the problem `codes`
- * that the member reports, it takes the most important one that causes this state, and returns its
- * `ofMember`.
+ * Chooses the text that explains why a member is in `state` (`behind` or `failing`). `codes` are the problems
+ * that the member reports. This picks the most important problem that causes `state`, and returns the
+ * function `ofMember` from its table entry.
  */
 export function reportedWords(
   state: ProblemEntry['memberIs'],

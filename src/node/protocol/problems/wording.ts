@@ -21,8 +21,8 @@ export type Action = {
   readonly command: string;
   readonly args: readonly string[];
   /**
-   * Where to run the command. `here` is the node that answered. `member` is the one in `fingerprint`, or else
-   * any other member.
+   * Where to run the command. `here` is the node that answered. `member` is the member that `fingerprint`
+   * names, or any other member if `fingerprint` is absent.
    */
   readonly on: 'here' | 'leader' | 'member';
   readonly fingerprint?: string;
@@ -136,8 +136,9 @@ function quoted(line: string, { run, command, args, on }: Action): Wording {
 }
 
 /**
- * The inspector page replaces a quoted command with a button. This widens the `span` of each command to the
- * wording's whole text, so that the button replaces the surrounding words too.
+ * The inspector page replaces a quoted command with a button, and `span` says which part of the text is
+ * replaced. This function widens each command's `span` to the whole text, so that the button replaces the
+ * surrounding words too.
  */
 export function asOneStep({ text, actions }: Wording): Wording {
   return { text, actions: actions.map((action) => ({ ...action, span: { from: 0, to: text.length } })) };
@@ -164,8 +165,8 @@ export function atMachine({ label: _label, ...machine }: Machine, { text, action
 }
 
 /**
- * Marks the commands of a wording to be run on `machine`, like `atMachine`. It also appends "on it", unless
- * that machine is the node that answered.
+ * Marks the commands of a wording to be run on `machine`, like `atMachine`. It also appends the words "on it"
+ * to the text, unless `machine` is the node that answered the request.
  */
 export function onIt(machine: Machine, wording: Wording): Wording {
   return machine.on === 'here' ? wording : say`${atMachine(machine, wording)} on it`;

@@ -1,6 +1,7 @@
 /**
- * To set up a new machine, an operator pastes an install command there, which also names the signers that the
- * machine will trust. This file has the warnings for when those signers are missing or outdated.
+ * To set up a new machine, an operator pastes an install command there. That command also names the signers
+ * that the machine will trust. This file has the warnings for a command that names no signers, or outdated
+ * ones.
  */
 import { reportedSigners, type ShownSigners, shownSigners, signersText } from './reported-signers.ts';
 import type { SignerList } from './signer-list.ts';

@@ -46,7 +46,8 @@ export interface AppSigners extends SignerList {
 
 /**
  * The name that marks the backup signing key, which is kept offline in a safe. It is the only name with a
- * special meaning: only a list that this key has signed can remove this key from a machine.
+ * special meaning: a machine accepts a new list without the backup key only if the backup key itself signed
+ * that list.
  */
 const safeName = 'safe';
 const serialComment = /(?:^|\s)#\s*serial[\s:]*(\d.*)$/i;
@@ -157,8 +158,9 @@ export function replacementProblem(present: SignerList, list: AppSigners, signer
     return `that lacks the key from the safe, ${presentSafe}, under the name ${safeName}`;
   if (safe !== null && !listsKey(present, safe))
     return `that lacks the key from the safe: the machine does not trust the key named ${safeName} yet`;
-  // Adding a key requires a higher serial number. Otherwise a key that root has deleted by hand could come
-  // back, through a repair or through another list with the same serial number.
+  // Adding a key requires a higher serial number. Otherwise a key that root has deleted from the machine's
+  // list could come back. A repair could reinstall the old list, or another list with the same serial number
+  // could contain the key.
   const addsKey = list.keys.some(({ fingerprint }) => !listsKey(present, fingerprint));
   return addsKey && list.serial === present.serial
     ? `that adds a key, which needs a higher serial number than ${present.serial}`
