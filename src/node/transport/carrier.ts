@@ -20,8 +20,8 @@ export interface WireTarget {
   /** True if the network path to the address is suspected of dropping long packets. */
   readonly isNarrow?: boolean;
   /**
-   * The carrier calls this with the system's error code when it cannot reach the address. `detail` explains
-   * the failure if the code says too little. It is never called synchronously.
+   * The carrier calls this function with the system's error code when it cannot reach the address. The call
+   * is never synchronous. `detail` explains the failure if the code says too little.
    */
   unreachable(code: string, detail?: string): void;
 }

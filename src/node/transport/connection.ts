@@ -40,11 +40,11 @@ export interface ConnectionOptions {
   /** Called when the connection fails before its peer has been accepted as trusted. */
   failed(end: LinkClosed): void;
   streamRefused(): void;
-  /** Called when an admitted connection has ended, just before the program learns of the end. */
+  /** Called when a connection to a trusted peer has ended, just before its `onClosed` handler is called. */
   ended(connection: CarriedConnection): void;
   /**
-   * Called when the connection has closed, and is kept only to repeat its close message if the peer missed
-   * it.
+   * Called when the connection has closed but stays in memory for a while. It stays only to repeat its close
+   * message, in case the peer missed that message.
    */
   lingers(connection: CarriedConnection): void;
   /** Called when the connection has released all its resources. */
@@ -56,14 +56,15 @@ type Phase = 'handshaking' | 'open' | 'flushing' | 'closing' | 'lingering' | 'go
 const noAnswer = 'no packet came back: the node is off, or behind NAT or a firewall';
 /**
  * The keep-alive interval is divided into this many slots. The time of each keep-alive is rounded down to the
- * start of a slot, so that many connections share one wake-up. The slots are short enough that, after
- * rounding, the dialling side's keep-alive still comes well before the accepting side's.
+ * start of a slot, so that many connections share one wake-up. The dialling side of a connection is meant to
+ * send its keep-alive before the accepting side does. The slots are short enough that rounding does not
+ * change this order.
  */
 const keepAliveMomentsPerInterval = 15;
 /**
- * A connection's timer may fire this much too early. If a deadline is postponed by less, the running timer is
- * left alone. If it is postponed by more, the timer is restarted, because that costs less than waking an idle
- * node for nothing.
+ * When a connection's next deadline moves later by less than this, its running timer is left alone, and
+ * simply fires early. When the deadline moves by more, the timer is restarted. A restart costs less than
+ * waking an idle node for nothing.
  */
 const earlyMsMax = 1_000;
 
@@ -97,8 +98,9 @@ export class CarriedConnection implements Connection {
   #attending = false;
   #givenUp: LinkClosed | null = null;
   /**
-   * The work that is waiting for the next call of `attend`. `sending` means that there are only packets to
-   * send. If they are sent before that call, the value goes back to `nothing`, and the call returns at once.
+   * The work that is waiting for the next call of `attend`. `sending` means that the only work is to send
+   * packets. If those packets are sent some other way first, the value goes back to `nothing`, and `attend`
+   * returns at once.
    */
   #due: 'nothing' | 'sending' | 'everything' = 'nothing';
   #timer: unknown = null;
@@ -255,8 +257,8 @@ export class CarriedConnection implements Connection {
     if (this.#attending) return;
     if (when === 'now' && this.#wire !== null && this.#phase === 'open') {
       this.#pump(this.#wire);
-      // Over QUIC, set the retransmission timer later. Setting it now would take time, while other links may
-      // be waiting to send the same payload.
+      // Over QUIC, put off setting the retransmission timer. Setting it takes time, and would delay the other
+      // links that may be about to send the same payload.
       if (this.#wire.carrier === 'quic') this.#options.unacknowledged.add(this.#setTimerLater);
       else this.#setTimer();
       return;

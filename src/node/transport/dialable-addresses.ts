@@ -8,17 +8,24 @@ import {
   parseNamedAddress,
 } from '../protocol/index.ts';
 
-/** A node lists at most this many of its own addresses. More would not help a peer. */
+/**
+ * A node advertises at most this many of its own addresses to its peers. More would not help a peer to reach
+ * it.
+ */
 const dialableAddressesMax = 16;
 
 /**
- * Only this many bytes of a routing table are read, which is enough for about 400 routes. A router may have a
- * million routes. On such a machine, the operator has to give the address with `--advertise`.
+ * Only this many bytes of a routing table are read, which is enough for about 400 routes. The table is read
+ * to find the default route, but on a router it may have a million entries. On such a machine, the operator
+ * has to give the node's address with `--advertise`.
  */
 const routeTableBytesMax = 65_536;
 /** Linux's flag `IFA_F_TEMPORARY`, which marks an IPv6 privacy address. */
 const temporaryFlag = 0x01;
-/** The interfaces that Docker, Podman, libvirt, LXC and Kubernetes make for their guests. */
+/**
+ * Matches the names of the network interfaces that Docker, Podman, libvirt, LXC and Kubernetes create for
+ * containers and virtual machines.
+ */
 const guestInterface = /^(?:docker|br-[0-9a-f]{12}|podman|virbr|lx[cd]br|incusbr|cni|flannel|veth)/;
 
 // t[impl listen.dialable]

@@ -111,8 +111,8 @@ export class Dialler {
       // t[impl carrier.long-datagrams]
       ended: ({ end, carrier }) => {
         // Record whether the path seems to drop long packets, so that later dials use short TCP segments.
-        // Skip this behind a proxy, because the size of the segments to the proxy says nothing about the path
-        // beyond it.
+        // Skip this behind a proxy. Our segment size applies only as far as the proxy, and not to the path
+        // from the proxy to the peer.
         if (end !== null && this.#proxied === null) this.narrowPaths.ended(target.address, carrier, end);
         if (end?.reason === longPacketsReason) this.#remember(target.address, 'first');
       },
@@ -308,9 +308,9 @@ class Dial {
 }
 
 /**
- * Whether an attempt failed although a Grove node answered it. Trying the other carrier is then pointless,
- * because that would reach the same node. A failed TLS handshake over TCP does not prove that a Grove node
- * answered, because many programs speak TLS, and some networks intercept connections.
+ * Whether a failed connection attempt did reach a Grove node. There is then no point in trying TCP instead of
+ * QUIC, or the reverse, because that would reach the same node. A failed TLS handshake over TCP does not
+ * count. Many other programs speak TLS, and some networks intercept connections.
  */
 function isAnswer({ name }: Route, { kind }: DialFailure): boolean {
   return kind === 'wrong_fingerprint' || kind === 'refused' || (kind === 'tls' && name === 'quic');

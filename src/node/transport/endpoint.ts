@@ -172,8 +172,8 @@ class SharedEndpoint implements Endpoint {
   async moveTo(host: '0.0.0.0' | '[::]' | '127.0.0.1'): Promise<void> {
     const [old, ...others] = this.#listening;
     assert(old !== undefined && others.length === 0, 'an endpoint that moves has one address');
-    // Release the old address first, because the system cannot bind a wildcard while another socket has its
-    // port.
+    // Release the old address first. The system cannot bind a wildcard address such as `0.0.0.0` while
+    // another socket uses the same port.
     await Promise.all(this.#carriers.map((carrier) => carrier.release(old)));
     if (this.#closing !== null) return;
     this.missing = this.missing.filter(({ kind }) => kind !== 'port_taken');
@@ -269,8 +269,8 @@ function whyNot(error: unknown): string {
   // message says which version is missing.
   if (code === 'ERR_DLOPEN_FAILED' && isError(error))
     return `the binary of @matrixai/quic does not run on this system: ${error.message.split('\n')[0]}`;
-  // The package has a binary for every x64 system. If none was found on x64, the likely cause is a bundler,
-  // which breaks the package's code for locating the binary.
+  // The QUIC package has a binary for every x64 system. So if none was found on x64, this program has
+  // probably been bundled. A bundler breaks the code with which the package locates its binary.
   if (process.arch === 'x64')
     return 'the binary of @matrixai/quic was not found: if this program is bundled, mark grove-node as external. Otherwise install it again';
   return `the package @matrixai/quic has no binary for ${process.platform} on ${process.arch}`;

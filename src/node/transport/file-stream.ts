@@ -54,7 +54,8 @@ export class FileStream implements FileChannel {
   }
 
   /**
-   * Whether part of a frame has arrived, or a frame with file content has arrived within the last `spanMs`.
+   * Whether files are arriving. That is the case while a frame is only partly received, and for `spanMs`
+   * after a frame with file content has arrived.
    */
   hasReceivedWithin(spanMs: number): boolean {
     return this.#frameBytes !== null || this.#owner.nowMs() - this.#longFrameAtMs < spanMs;
@@ -63,8 +64,9 @@ export class FileStream implements FileChannel {
   /** Starts to use `stream` as the file stream. `opener` says which side opened it. */
   attach(stream: Stream, opener: 'us' | 'peer'): void {
     this.#stream = stream;
-    // It is a protocol error if this stream ends by itself, but it also ends when the whole connection
-    // closes. Report the error in a microtask, so that a closing connection can report its own reason first.
+    // It is a protocol error if the file stream ends while the connection stays open. But the stream also
+    // ends when the whole connection closes. So report the error in a microtask, after a closing connection
+    // has reported its own reason.
     const ended = () => queueMicrotask(() => this.#owner.refuse('the stream for files ended'));
     stream.open({
       data: (bytes) => this.#received(bytes),

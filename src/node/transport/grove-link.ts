@@ -36,16 +36,17 @@ export interface LinkSettings {
  */
 const inboundRenewalFactor = 1.125;
 /**
- * A QUIC link is renewed (closed and dialled again) when it has received too many bytes in datagrams, even if
- * they contained no message. The limit is the link's limit for message bytes times this factor, and at least
- * `wearBytesMin`. It has to be higher because datagrams are larger than the messages in them.
+ * A link is renewed (closed and dialled again) after a certain number of message bytes. A QUIC link has a
+ * second limit, on all bytes of received datagrams, including datagrams without a message. The second limit
+ * is the first one times this factor, and at least `wearBytesMin`. It has to be higher because datagrams are
+ * larger than the messages in them.
  */
 const wearFactor = 2;
 const wearBytesMin = 65_536;
 /**
- * A complete line adds to `receivedBytes` only if it has at least this length. A node keeps waiting for a
- * slow transfer while `receivedBytes` grows. Hellos are shorter, so a peer cannot prolong the wait by sending
- * hellos.
+ * A node keeps waiting for a slow payload as long as the link's `receivedBytes` grows. Complete lines count
+ * towards `receivedBytes` only if they have at least this length. Hellos are shorter, so a peer cannot
+ * prolong the wait by sending hellos.
  */
 const countedLineBytesMin = 1_024;
 /**
@@ -131,9 +132,9 @@ export class GroveLink implements Link {
   }
 
   /**
-   * The number of bytes that QUIC or TLS has received, but cannot deliver yet. They count as part of the
-   * arriving line. While files are arriving, the result is 0, because the bytes might belong to the file
-   * stream instead.
+   * The number of bytes that QUIC or TLS has received, but cannot deliver yet. They are assumed to belong to
+   * the line that is arriving. While files are arriving, the result is 0, because the bytes might belong to
+   * the file stream instead.
    */
   get #heldBytes(): number {
     return this.#files?.hasReceivedWithin(this.#settings.stallMs) ? 0 : this.#connection.heldBytes;
@@ -152,14 +153,14 @@ export class GroveLink implements Link {
     if (this.#closing || this.#end !== null) return false;
     this.#longestLineBytes = Math.max(line.length, this.waitingBytes === 0 ? 0 : this.#longestLineBytes);
     const packed = this.#packer?.pack(line);
-    // A short `version` line fits into one datagram, so have that datagram sent again if it is not
-    // acknowledged quickly. If it were lost, no later packet would reveal the loss, and QUIC would resend it
-    // only after a time-out.
+    // If a `version` line fits into one datagram, ask the connection to repeat that datagram unless it is
+    // acknowledged quickly. QUIC normally notices a loss when a later packet is acknowledged. Here there is
+    // no later packet, so QUIC itself would resend the datagram only after a time-out.
     if ((packed ?? line).length <= repeatedLineBytesMax && peekType(line) === 'version')
       this.#connection.repeatNextDatagram();
     const bytesMax = bufferedBytesMaxFor(this.#longestLineBytes);
-    // Send the line now and not at the end of this turn of the event loop, because a slow flush to disk may
-    // come in between.
+    // Send the line now, and not at the end of this turn of the event loop. The node may flush a payload to
+    // disk later in this turn, which would delay the line.
     const isWritten = packed
       ? this.#stream.writeNow(packed, bytesMax)
       : writeLine(this.#stream, line, bytesMax);
@@ -294,9 +295,9 @@ export class GroveLink implements Link {
   }
 
   /**
-   * Closes the link with a protocol error, because its stream was aborted. The stream is also aborted when
-   * the whole connection closes. So this waits for a microtask, which lets a closing connection report its
-   * own reason first.
+   * Closes the link with a protocol error, because its stream was aborted. But the stream is also aborted
+   * when the whole connection closes, which is no protocol error. So the error is raised in a microtask,
+   * after a closing connection has reported its own reason.
    */
   #brokeOff(reason: string): void {
     queueMicrotask(() => this.#refuse(`the stream broke off: ${reason}`));

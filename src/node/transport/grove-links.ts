@@ -54,8 +54,8 @@ const connectionsMaxDefault = 256;
 const firstStreamMsDefault = 5_000;
 const closeGraceMsDefault = 1_000;
 /**
- * A link uses two streams, one for messages and one for files. The connection lets a third stream through, so
- * that the link can notice it and close with a protocol error.
+ * A link uses two streams, one for messages and one for files. The limit is one higher than that. If a peer
+ * opens a third stream, the link then gets to see the stream, and can close with a protocol error.
  */
 const streamsPerConnectionMax = 3;
 
@@ -158,8 +158,8 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
     probe: ({ address, fingerprint }, done) => {
       learnFingerprint(address, groveAlpn, undefined, endpoint.proxy).then(
         (found) => done(found.ok && found.value === fingerprint),
-        // `learnFingerprint` rejects if it cannot open a socket. Report that as a failed probe, because no
-        // other new connection could be made either.
+        // `learnFingerprint` rejects if it cannot open a socket. Report that as a failed probe. A probe tests
+        // whether a new connection can be made, and without a socket none can.
         () => done(false),
       );
     },

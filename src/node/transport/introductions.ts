@@ -53,8 +53,8 @@ export function serveIntroductions(
     alpn: introductionAlpn,
     trust,
     connectionsMax,
-    // Allow one connection per key, so that a site that asks a hub both by name and by address receives the
-    // version only once.
+    // Allow only one connection per key. A member may ask the same hub twice at once, by its host name and by
+    // its IP address, and should receive the version only once.
     connectionsPerFingerprintMax: 1,
     streamsPerConnectionMax: 1,
     accept: (connection) => {

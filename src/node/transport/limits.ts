@@ -26,8 +26,8 @@ export const transportLimits = {
    */
   handshakesMax: 512,
   /**
-   * Largest number of handshakes in progress from one source address, as long as that address might be
-   * spoofed. Any further client must first prove that it has the address, by answering a QUIC Retry packet.
+   * Largest number of handshakes in progress from one source address that might be spoofed. Beyond that
+   * number, a client must first answer a QUIC Retry packet, which proves that it really is at that address.
    */
   handshakesPerUnprovenAddressMax: 8,
   /**
@@ -76,15 +76,15 @@ export const transportLimits = {
   /** Initial receive window of one stream. */
   streamWindowBytes: 1_048_576,
   /**
-   * Receive windows grow when the data is read quickly. A connection's window can grow to this size, and a
-   * stream's window to the size below.
+   * Receive windows grow when the data is read quickly. This is the largest size of a connection's window,
+   * and `streamWindowBytesMax` is the largest size of a stream's window.
    */
   connectionWindowBytesMax: 8 * 1_048_576,
   streamWindowBytesMax: 4 * 1_048_576,
 
   // 1,200 bytes is the lowest limit that QUIC allows, and the handshake already uses datagrams of that size.
-  // So if a network path drops them, the handshake itself fails. With a higher limit, a path could let the
-  // handshake through and then never deliver a payload.
+  // So a successful handshake proves that the network path carries our longest datagrams. With a higher
+  // limit, a path could let the handshake through and then drop the longer datagrams of every payload.
   /** Largest number of bytes in the UDP datagrams that we send. */
   datagramBytesMax: 1_200,
   /** How many datagrams a connection may send in a row before other connections get their turn. */

@@ -94,9 +94,10 @@ export function chooseSource<Source extends ListenAddress>(
 }
 
 /**
- * Rates a listening address as the source of a dial to `target`. Higher is better. A specific address is best
- * if it matches the target, which means that both are loopback addresses or neither is. A wildcard comes
- * next, because it reaches every target. A specific address that does not match comes last.
+ * Rates a listening address as the source of a dial to `target`. Higher is better. From best to worst:
+ * 1. A specific address of the target's kind: both are loopback addresses, or neither is.
+ * 2. A wildcard address, because it reaches every target.
+ * 3. Any other specific address.
  */
 function rank({ address }: ListenAddress, target: Address): number {
   if (address.kind === 'unspecified') return address.family === target.family ? 3 : 2;

@@ -155,8 +155,9 @@ function dialableOf(found: readonly string[], port: number): string[] {
 }
 
 /**
- * Combines the failures of all addresses of a host name into one. If a node answered at some address, the
- * result has the kind and code of that failure, which say more than a time-out does.
+ * A host name can have several addresses. This combines the failed dials to all of them into one failure. If
+ * a node answered at some address, for example with a refusal, the result takes its kind and code from that
+ * dial. An answer tells the operator more than a time-out does.
  */
 function mostInformative(failures: readonly DialFailure[]): DialFailure {
   const silent = ['unreachable', 'timeout'];

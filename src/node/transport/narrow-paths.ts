@@ -38,8 +38,8 @@ export class NarrowPaths {
   }
 
   /**
-   * Lists the paths that drop long packets, for the operator. A path is left out if the only evidence is that
-   * the peer did not answer, because an outage would explain that just as well.
+   * Lists the paths that seem to drop long packets, for the operator. A path is left out if the only evidence
+   * is that the peer did not answer, because an outage would explain that just as well.
    */
   list(): readonly NarrowPath[] {
     return [...this.#signs.keys()].flatMap((address) => {
@@ -56,8 +56,8 @@ export class NarrowPaths {
 
   /**
    * Records a failed dial. A time-out suggests that the path drops long packets. Any other failure shows that
-   * the peer or the network is down. Such an outage also explains why an earlier connection to the address
-   * fell silent, so the path is no longer suspected because of that silence.
+   * the peer or the network is down. If the path was suspected only because an earlier connection fell
+   * silent, the outage explains that silence, and the suspicion is dropped.
    */
   failed(address: string, { kind }: DialFailure): void {
     if (kind === 'timeout') this.#note(address, 'unanswered');

@@ -33,13 +33,14 @@ const windowBits = 13;
 /** The deflate options for short lines. Small tables make the compressor cheap to set up. */
 const shortCoder = { windowBits, memLevel: 5, chunkSize: 1_024 };
 /**
- * The deflate options for long lines, with Huffman coding only. A long line is base64 of encrypted bytes, in
- * which a search for repeats would find nothing.
+ * The deflate options for long lines. They use only Huffman coding, and do not search for repeated strings. A
+ * long line consists of encrypted bytes in base64, so it has no repeats.
  */
 const longCoder = { windowBits, strategy: constants.Z_HUFFMAN_ONLY };
 /**
- * When one version is sent over many links, it is deflated separately for this many of them, each with that
- * link's history as the dictionary. All further links share one result, which uses no dictionary.
+ * When the same `version` line is sent over many links, only this many links compress it separately. Each of
+ * them uses its own recently sent lines as the dictionary. All further links share one compressed copy, which
+ * uses no dictionary.
  */
 const ownBodiesMax = 16;
 const sentVersions = new WeakMap<Uint8Array, { links: number; body?: Uint8Array }>();
@@ -47,9 +48,11 @@ const sentVersions = new WeakMap<Uint8Array, { links: number; body?: Uint8Array 
 assert(packedBytesMax < 2 ** 24 - headMark, 'the length of a body fits beside the mark');
 
 /**
- * Whether a line is compressed before it is sent. An attacker who can put text beside a secret can learn the
- * secret from the compressed size. So only message types whose secrets are already encrypted are compressed.
- * A long `version` line is not compressed, so that all links can share one buffer for it.
+ * Whether a line is compressed before it is sent. Compression can leak secrets: an attacker who can put text
+ * beside a secret can learn the secret from the compressed size. So a message type is compressed only if any
+ * secrets in it are already encrypted.
+ *
+ * A long `version` line is never compressed, so that all links can send it from one shared buffer.
  */
 function isPacked(type: string | null, line: Uint8Array): boolean {
   if (type === 'run') return line.length < packedBytesMax;
@@ -85,9 +88,10 @@ export class LinePacker {
   }
 
   /**
-   * Compresses a `version` line. A hub sends the same version over all its links in one turn of the event
-   * loop. To save time, only the first few links compress it with their own history as the dictionary. The
-   * others share one result that uses no dictionary, which every receiver can inflate.
+   * Compresses a `version` line. A hub sends the same line over all its links in one turn of the event loop.
+   * To save time, only the first few links compress it separately, each with its own recently sent lines as
+   * the dictionary. The other links share one compressed copy. That copy uses no dictionary, so every
+   * receiver can inflate it.
    */
   #deflateVersion(line: Uint8Array, text: Uint8Array): Uint8Array {
     const sent = sentVersions.getOrInsertComputed(line, () => ({ links: 0 }));

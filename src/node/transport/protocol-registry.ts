@@ -38,8 +38,8 @@ export class ProtocolRegistry {
   readonly #options: RegistryOptions;
   readonly #entries = new Map<string, Entry>();
   /**
-   * The connections that belong to no registered protocol. Either this endpoint only dials their protocol, or
-   * it has been unregistered.
+   * The connections whose protocol is not registered. Either this endpoint uses the protocol only as a
+   * client, or the protocol was unregistered while the connection was open.
    */
   readonly #others = new Set<CarriedConnection>();
 

@@ -10,8 +10,8 @@ import { type StreamWire, serverBit, unidirectionalBit } from './wire.ts';
 /** A scratch buffer that all streams use to read received data. Its size limits one read. */
 const scratch = new Uint8Array(65_536);
 /**
- * How many ids of aborted streams are remembered. QUIC or TCP may still report events for such a stream, and
- * it must not be mistaken for a new one.
+ * How many ids of aborted streams are remembered. QUIC or TCP may still report events for an aborted stream.
+ * Without the remembered id, such an event would look like a new stream.
  */
 const brokenIdsMax = 256;
 
@@ -19,7 +19,7 @@ interface StreamTableOptions extends Omit<StreamOwner, 'reading' | 'forget'> {
   readonly direction: 'inbound' | 'outbound';
   /** How many bidirectional streams the peer may have open at once. */
   readonly peerStreamsMax: number;
-  /** Called when a stream of the peer was reset because the peer has too many open. */
+  /** Called when the peer has opened more streams than it may, and the newest one was reset. */
   refused(): void;
 }
 

@@ -33,8 +33,8 @@ export interface StreamOwner {
 
 const nothing = new Uint8Array(0);
 /**
- * A piece that has been sent stays in the queue's array for a while. Such pieces are removed together, when
- * this many have accumulated or the queue is empty.
+ * Sent pieces of data are not removed from the send queue's array one by one. They are removed together, when
+ * this many have accumulated or when all pieces have been sent.
  */
 const takenPiecesMax = 256;
 
@@ -272,8 +272,8 @@ export class CarriedStream implements Stream {
   }
 
   /**
-   * Records that the stream is broken. The handler is told later, in the next `read` or `flush`. Otherwise it
-   * could be called back while it is itself calling the stream, for example in `write`.
+   * Records that the stream is broken. The stream's handler is told later, in the next `read` or `flush`.
+   * Telling it now could re-enter the handler, because it may be in the middle of a call such as `write`.
    */
   #break(error: unknown): void {
     if (!(error instanceof StreamBroken)) throw error;

@@ -94,9 +94,10 @@ export interface Connection {
    */
   onClosed(handler: (end: LinkClosed) => void): void;
   /**
-   * Calls the handler once, when the connection has received `bytesMax` bytes over QUIC, so that the caller
-   * can replace it. Bytes that never reach a stream count too, because the QUIC library keeps some of them in
-   * memory for as long as the connection lasts. The handler is never called over TCP. Set it only once.
+   * Calls the handler once, when the connection has received `bytesMax` bytes over QUIC. The caller can then
+   * replace the connection with a new one, to free memory. Bytes that never reach a stream count too, because
+   * the QUIC library keeps some of them in memory for as long as the connection lasts. The handler is never
+   * called over TCP. Set it only once.
    */
   onWorn(bytesMax: number, handler: () => void): void;
   /** Over QUIC, the next datagram is sent a second time unless the peer acknowledges it within 25 ms. */
@@ -173,7 +174,7 @@ export interface MissingCarrier {
   readonly detail: string;
 }
 
-/** An address whose network path drops long packets. Unless `isCertain` is true, that is only suspected. */
+/** An address whose network path drops long packets, or is suspected of it. `isCertain` tells which. */
 export interface NarrowPath {
   readonly address: string;
   readonly isCertain: boolean;

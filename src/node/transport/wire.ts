@@ -9,8 +9,8 @@ import type { CarrierName } from './types.ts';
 
 export interface WireEvents {
   /**
-   * Reports that something has arrived from the peer. `wearBytes` is added to the received bytes that
-   * `Connection.onWorn` counts.
+   * Reports that something has arrived from the peer. `wearBytes` is how many bytes count towards the limit
+   * after which the connection is replaced (see `Connection.onWorn`).
    */
   heard(wearBytes?: number): void;
   /**
@@ -86,13 +86,13 @@ export interface Wire {
   /** The bytes that were received but not yet delivered, as in `Connection.heldBytes`. */
   readonly heldBytes: number;
   /**
-   * The error text for a dial that times out, if the cause is known to be somewhere before the peer. For
-   * example, the proxy may not have answered.
+   * The error text to use if the dial times out. It is set when the dial is known to be stuck on the way to
+   * the peer, for example because the proxy has not answered.
    */
   readonly silence?: string | null;
   /**
-   * True when the peer answers short packets, but long ones do not reach it. Only QUIC has this field. Over
-   * TCP, such a connection falls silent, and the idle time-out ends it.
+   * True when the peer answers short packets, but long ones do not reach it. Only QUIC can detect this. A TCP
+   * connection on such a path just falls silent, and the idle time-out ends it.
    */
   readonly dropsLongPackets?: boolean;
   /** Starts the delivery of events to `events`. The connection calls this once. */

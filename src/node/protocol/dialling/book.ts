@@ -41,8 +41,8 @@ export interface KnownAddress {
   /** True once a handshake at this address has shown the member's fingerprint. */
   readonly proven: boolean;
   /**
-   * For an unverified address from a peer (a hint), the fingerprint of the peer that sent it. Null for all
-   * other addresses, and if the sender is unknown.
+   * If the address is an unverified one from a peer (a hint), this is the fingerprint of that peer. It is
+   * null for all other addresses, and for a hint whose sender is unknown.
    */
   readonly from: string | null;
   /** Absent if nothing is known about whether the address can be dialled. */
@@ -57,7 +57,7 @@ type DialPhase = 'idle' | 'dialling' | 'settling' | 'resting';
 
 export interface BookRow {
   readonly addresses: readonly KnownAddress[];
-  /** When a link was last accepted, RFC 3339 UTC. */
+  /** When a link to this member was last established, in RFC 3339 UTC. */
   readonly lastConnectedAt: string | null;
   /** When a link to the peer last existed, RFC 3339 UTC. */
   readonly lastSeenAt: string | null;
@@ -167,8 +167,8 @@ export function proveAddress(
   direction?: 'inbound' | 'outbound' | 'probe',
 ): readonly KnownAddress[] {
   const canonical = normaliseAddress(address);
-  // The address is a host name and not an IP address. That happens behind a proxy, where the node never
-  // learns which IP address it reached. So mark the name itself as successfully dialled.
+  // `address` is a host name here, and not an IP address. That happens behind a proxy, where this node never
+  // learns which IP address it reached. So mark the host name as successfully dialled.
   if (canonical === null)
     return direction === 'outbound' && known.some((named) => named.address === address)
       ? known.map((named) => (named.address === address ? withReach(named, 'dialled') : named))
@@ -184,12 +184,13 @@ export function proveAddress(
 
 // g[impl dial.reach]
 /**
- * Returns an address's `reach` after a successful handshake there.
+ * Returns the new `reach` of an address (what is known about whether it can be dialled), after a handshake at
+ * that address has succeeded.
  *
- * If the address is known only as the source of an inbound link, a successful dial proves little. The dial
- * may have passed through the NAT mapping that the earlier link opened, which other nodes cannot use. A probe
- * is a test connection from a new local port, so it cannot pass through that mapping. Its success does prove
- * that the address can be dialled.
+ * Suppose that the address is known only because an inbound link came from it. Then a successful dial proves
+ * little, because the dial may have used the NAT mapping that the inbound link opened. Other nodes cannot use
+ * that mapping. A probe is a test connection from a new local port, so it cannot use the mapping either. A
+ * successful probe therefore proves that the address can be dialled.
  */
 function reachAfter(
   earlier: KnownAddress | undefined,
@@ -202,10 +203,12 @@ function reachAfter(
 
 // g[impl hint.marks]
 /**
- * Updates the `reach` of a member's known addresses, after a peer has sent a list of that member's addresses.
+ * A peer has sent a list of one member's addresses. This function uses the list to update each known
+ * address's `reach`, which says whether the address can be dialled.
  * - If the peer says that the member can be dialled, the listed addresses become `marked`.
- * - If the list comes from the member itself, the listed addresses are its own, and not NAT mappings.
- * - If the member's own list omits an address at which it was seen, that address may be a NAT mapping.
+ * - If the member sent the list itself, the listed addresses no longer count as NAT mappings.
+ * - If the member sent the list itself and left out an address at which this node saw it, that address now
+ *   counts as a possible NAT mapping.
  *
  * Returns the same array `known` if nothing changes.
  */
@@ -234,7 +237,10 @@ export function hasReach(row: Pick<SavedRow, 'addresses'> | undefined, reach: Ad
   return row?.addresses.some((known) => known.reach === reach) === true;
 }
 
-/** Whether the member has answered a dial from this node, or a peer says that it has answered one. */
+/**
+ * Whether the member is known to have answered a dial, either from this node or, as a peer reports, from
+ * another node.
+ */
 export function hasAnswered(row: Pick<SavedRow, 'addresses'> | undefined): boolean {
   return hasReach(row, 'dialled') || hasReach(row, 'marked');
 }
@@ -263,8 +269,8 @@ export function mayAnswer(row: Pick<SavedRow, 'addresses'> | undefined): boolean
 // g[impl hint.sources]
 /**
  * Adds unverified addresses (hints) that a peer has sent for a member. Addresses that are already known stay
- * as they are. A member's row holds at most four hints. The member itself may fill all four places, but any
- * other peer may fill only two.
+ * as they are. At most four hints are kept for each member. All four may come from the member itself, but at
+ * most two from any other single peer.
  */
 export function addHints(
   known: readonly KnownAddress[],
@@ -284,9 +290,9 @@ export function addHints(
 }
 
 /**
- * Moves the host names to the front if a row has too many unverified addresses (hints), because the last ones
- * are about to be dropped. A hub's name must not be dropped in favour of an IP address. If the hub moves to
- * another machine, only its name still leads to it.
+ * Moves the host names to the front of a member's addresses, if there are too many unverified addresses
+ * (hints). The hints at the end of the list are about to be dropped, and a hub's host name must not be among
+ * them. If the hub moves to another machine, it can be found only by that name.
  */
 function namesFirst(known: readonly KnownAddress[]): readonly KnownAddress[] {
   const hints = known.filter(({ source }) => source === 'hint');
@@ -309,8 +315,8 @@ export function forgetAddresses(
 
 /**
  * Whether an address is kept even if dials to it fail, or reach a different node. An address is kept if it
- * has worked for this node or for a peer, or if an operator gave it. That includes all host names, because
- * they always come from an operator.
+ * has worked for this node or for a peer, or if an operator gave it. Host names are always kept, because
+ * every host name was configured by an operator.
  */
 export function isLasting(known: KnownAddress): boolean {
   return known.source !== 'hint' || known.reach === 'marked' || isNamed(known);
@@ -322,9 +328,9 @@ export function isNamed({ address }: Pick<KnownAddress, 'address'>): boolean {
 
 // g[impl dial.merge]
 /**
- * Adds addresses that an operator or an invite has given. They go in front of the known ones, which may be
- * dead. An address that a handshake has already proven stays marked as `verified`. If it became `configured`,
- * it would no longer count as proven after a restart.
+ * Adds addresses that an operator or an invite has given. They go in front of the known addresses, which may
+ * be dead. If a handshake has already proven one of them, that address stays `verified`, and does not become
+ * `configured`. After a restart, only `verified` addresses still count as proven.
  */
 export function addConfigured(
   known: readonly KnownAddress[],

@@ -32,10 +32,10 @@ interface PeersView {
 
 // g[impl hint.tell]
 /**
- * Chooses the entries of a `peers` message: at most 64 members, with up to 4 addresses each. This node comes
- * first. A hub has more peers than fit, so members that are known to answer dials come next, and those behind
- * NAT last. Within each of these groups, linked peers come first. The others are in random order, so that
- * different nodes name different members.
+ * Chooses the entries of a `peers` message: at most 64 members, with up to 4 addresses each. A hub knows more
+ * members than fit, so the order matters. This node comes first, then the members that are known to answer
+ * dials, and members behind NAT last. Within each group, linked peers come first. Members without a link
+ * follow in random order, so that different nodes name different members.
  */
 export function choosePeers(view: PeersView): Drawn<readonly PeerEntry[]> {
   const { book, linked, own } = view;
@@ -89,8 +89,8 @@ function entryOf(
   const addresses = tellable(known, listensOnLoopback);
   // g[impl hint.names]
   const names = isOurs ? own.addresses.filter(isNamedAddress).slice(0, namesPerPeerMax) : [];
-  // An entry without addresses is left out, except for this node's own, which still tells the peer how many
-  // links this node has.
+  // Leave out an entry that has no addresses. This node's own entry is an exception, because it also tells
+  // the peer how many links this node has.
   if (addresses.length + names.length === 0 && !(isOurs && own.says !== undefined)) return null;
   const says = isOurs
     ? own.says
@@ -132,9 +132,9 @@ function tellable(addresses: readonly string[], listensOnLoopback: boolean): rea
     const address = parseAddress(text);
     return address !== null && isAdvertisable(address, listensOnLoopback);
   });
-  // If there are both IPv4 and IPv6 addresses, include at least one of each. For example, the many IPv4
-  // addresses of container bridges must not crowd out the only IPv6 address. A site that has only IPv6 could
-  // not dial the member then.
+  // If there are both IPv4 and IPv6 addresses, include at least one of each. Otherwise the many IPv4
+  // addresses of container bridges could crowd out the member's only IPv6 address. A site without IPv4 would
+  // then be unable to dial the member.
   const other = all.findIndex((text) => text.startsWith('[') !== all[0]?.startsWith('['));
   const last = Math.max(other, addressesPerPeerMax - 1);
   return all.filter((_, index) => index < addressesPerPeerMax - 1 || index === last);

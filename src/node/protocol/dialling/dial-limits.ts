@@ -14,7 +14,7 @@ export const linksMin = 6;
 export const linksMax = 8;
 /**
  * The leader keeps more links than other members do, because it is the source of every payload. Each extra
- * link shortens the payload's route to many members by one hop.
+ * link saves one hop for all the members that get their payloads through it.
  */
 export const leaderLinksMin = 24;
 export const leaderLinksMax = 26;
@@ -33,8 +33,8 @@ export const verifiedPerPeerMax = 8;
 export const sourcesPerPeerMax = 2;
 export const hintsPerPeerMax = addressesPerPeerMax;
 /**
- * A node keeps at most this many of the addresses that one peer has sent for another member. So a single
- * lying peer cannot fill all the places for that member's unverified addresses.
+ * When a peer sends addresses of another member, a node keeps at most this many of them. So a single lying
+ * peer cannot push out all the addresses that other peers have sent for that member.
  */
 export const hintsPerPeerFromOneMax = 2;
 /**
@@ -73,27 +73,28 @@ export const roundsBetweenSearches = 10;
 export const roundsUntilCutOff = 30;
 
 /**
- * Failed dials are rate-limited by an allowance, which works like a token bucket. After this many rounds of
- * dialling, the node may dial one more address that does not answer. Such a dial costs up to 15 KB, so the
- * average is 0.18 MB a day. That leaves a margin for the days on which a node uses a saved-up allowance, or
- * overdraws it.
+ * Unanswered dials are rate-limited by an allowance, which works like a token bucket. The allowance grows by
+ * one dial each time that this many rounds of dialling have passed. An unanswered dial costs up to 15 KB, so
+ * the traffic averages 0.18 MB a day. The rate is kept this low because a node can use more on a single day,
+ * by spending a saved-up allowance or by overdrawing it.
  */
 export const roundsPerFailedDial = 240;
 export const failedDialsSavedMax = 5;
 /**
- * When the allowance for failed dials is used up, a node still dials newly learned addresses, until the
- * allowance is overdrawn by this many dials.
+ * Unanswered dials are rate-limited by an allowance. When the allowance is used up, a node still dials
+ * addresses that it has just learned, until the allowance is this far below zero.
  */
 export const failedDialsAdvanceMax = 3;
 /**
- * The allowance for failed dials never falls further below zero than this. It can fall below zero because
- * some dials ignore it, such as those of a node that has no link. Once it is at this limit, further failures
- * are not counted.
+ * Unanswered dials are rate-limited by an allowance. Some dials ignore the limit, such as those of a node
+ * without any link, so the allowance can become negative. It never falls further below zero than this number.
+ * Any further failures are not counted.
  */
 export const failedDialsDebtMax = 16;
 /**
- * A node without any link keeps redialling a few members, those that answered its dials most recently. This
- * is how many. For each of them, the node reserves one of the dials that it may run in parallel.
+ * A node without any link keeps redialling this many members. It picks the members that answered its dials
+ * most recently. Only a few dials may run in parallel, and the node reserves one of them for each of these
+ * members.
  */
 export const lastReachedMax = 2;
 /**

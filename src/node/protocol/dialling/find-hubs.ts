@@ -26,8 +26,9 @@ export function isBehindNat(row: Pick<SavedRow, 'addresses'> | undefined): boole
 }
 
 /**
- * Whether this node is a hub, which means that at least one of its linked peers is behind NAT. A peer that
- * has only just linked does not count, because it has not sent its own addresses yet.
+ * Whether this node is a hub, which means that at least one of its linked peers is behind NAT. NAT is
+ * recognised by comparing a link's source address with the addresses that the peer lists for itself. So a new
+ * peer does not count until it has sent that list.
  */
 export function isHub({ book, linked }: HubView<Pick<SavedRow, 'addresses'>>): boolean {
   return Object.keys(linked).some((fingerprint) => {
@@ -61,9 +62,10 @@ export function nextProbe(view: HubView, among: readonly string[]): PeerTarget |
 }
 
 /**
- * Chooses one of the member's advertised addresses for a test connection (a probe). If the member's link
- * comes from one of these addresses, that one is chosen. Otherwise a public address is chosen, such as that
- * of a forwarded port.
+ * Chooses the address for a probe, a test connection that shows whether the member can be dialled. Only the
+ * addresses that the member advertises are considered. If the member's link comes from one of them, that
+ * address is chosen. Otherwise a public address is chosen, for example a router's address with a forwarded
+ * port.
  */
 function ownAddressOf({ addresses }: BookRow, fingerprint: string): string | undefined {
   const direct = addresses.find(({ proven, reach }) => proven && reach !== 'source');
@@ -77,9 +79,9 @@ function ownAddressOf({ addresses }: BookRow, fingerprint: string): string | und
 }
 
 /**
- * Returns the source address of the member's link, if it has the same port number that the member listens on.
- * Such an address is worth a test connection, because the NAT may forward that port to the member, as is
- * usual in a cloud.
+ * Returns the source address of the member's link, but only if its port is also the member's listening port.
+ * The NAT may then be forwarding that port to the member, as is usual in a cloud. So it is worth testing
+ * whether the address can be dialled.
  */
 function forwardedSourceOf({ addresses }: BookRow): string | undefined {
   const portOf = (address: string) => parseAddress(address)?.port;

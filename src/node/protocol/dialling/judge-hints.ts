@@ -28,7 +28,9 @@ export interface HintContext {
 interface JudgedHints {
   /** The addresses that are new to the book, in canonical form and without duplicates. */
   readonly accepted: readonly { readonly fingerprint: string; readonly addresses: readonly string[] }[];
-  /** How many entries and addresses were left out. */
+  /**
+   * How many entries and addresses of the `peers` message were refused, as unusable or as exceeding a limit.
+   */
   readonly refused: number;
   /** How many addresses were examined. */
   readonly looked: number;

@@ -45,7 +45,10 @@ export function linkBounds({ leads, metered }: LinksView): {
 }
 
 // g[impl dial.dependants]
-/** Returns the linked peers that do not depend on their link to this node, so that this node may close it. */
+/**
+ * Returns the peers whose links this node may close. These are the peers that do not depend on their link to
+ * this node to stay connected to the grove.
+ */
 export function spareLinks(view: LinksView): readonly string[] {
   return Object.keys(view.linked).filter((fingerprint) => !dependsOnUs(view, view.book?.[fingerprint]));
 }
@@ -55,8 +58,8 @@ export function spareLinks(view: LinksView): readonly string[] {
  * Returns the peers whose links count when the node decides whether it has enough links.
  *
  * An inbound link does not count if the peer depends on it, for example because the peer has too few links.
- * But a new link always counts until the next round of dialling. The reason is that every peer has too few
- * links just after it has started, and so briefly seems to depend on each of them.
+ * New links are an exception, and always count until the next round of dialling. That is because a peer that
+ * has just started has too few links, so for a short time it seems to depend on every link that it has.
  */
 export function countedLinks(view: LinksView): readonly string[] {
   return Object.keys(view.linked).filter((fingerprint) => {
@@ -66,9 +69,9 @@ export function countedLinks(view: LinksView): readonly string[] {
 }
 
 /**
- * Whether the node has too few links. An inbound link is not counted if the peer depends on it, even if the
- * link is new. That is the difference from `missesLinks`, and it matters on a hub that has just started,
- * whose links are all new.
+ * Whether the node has too few links, not counting the inbound links that peers depend on to stay connected.
+ * `missesLinks` is similar, but counts such links while they are new. The difference matters on a hub that
+ * has just started, because all its links are new.
  */
 export function missesOwnLinks(view: LinksView): boolean {
   const own = Object.keys(view.linked).filter((fingerprint) => {
@@ -79,16 +82,16 @@ export function missesOwnLinks(view: LinksView): boolean {
 }
 
 /**
- * Whether the peer depends on its link to this node, so that the link must stay open. Normally that is the
- * case if the peer has too few links. If this node's connection is metered, the rule is stricter: the peer
- * must have dialled this node, and have no other link.
+ * Whether the peer depends on its link to this node, so that the link must stay open. Normally a peer depends
+ * on the link if it has too few links. If this node's connection is metered, fewer peers qualify: only a peer
+ * that has dialled this node and has no other link.
  */
 function dependsOnUs({ metered }: LinksView, row: BookRow | undefined): boolean {
   if (row === undefined || (metered && row.direction !== 'inbound')) return false;
   if (row.links !== null) return row.links < (metered ? 2 : linksMin);
-  // The peer has not said how many links it has, so assume that it depends on this link if it seems to be
-  // behind NAT. The link may be outbound even then, because a restarted hub can dial the peer through the NAT
-  // mapping that the peer's earlier link left open.
+  // The peer has not said how many links it has. Assume that it depends on this link if it seems to be behind
+  // NAT. A link to a peer behind NAT is usually inbound, but can be outbound too. A restarted hub can dial
+  // the peer through the NAT mapping that the peer's earlier link left open.
   return (row.direction === 'inbound' || hasReach(row, 'source')) && !hasReach(row, 'dialled');
 }
 
@@ -97,8 +100,9 @@ function dependsOnUs({ metered }: LinksView, row: BookRow | undefined): boolean 
  * Returns the number of links that a node reports to its peers. The number is rounded to one of three values:
  * 1 for a single link, 2 for too few links, and `linksMin` for enough.
  *
- * If no peer has dialled this node and some of its own dials fail, it cannot easily replace a link. Such a
- * node never reports enough links, so that its peers keep their links to it open.
+ * A node cannot easily replace a lost link if no peer has dialled it and some of its own dials fail. It then
+ * reports at most 2, whatever the real number is. Its peers then assume that it needs their links, and keep
+ * them open.
  */
 export function linksToAdvertise(view: LinksView & { readonly wasDialled: boolean }): number {
   const count = Object.keys(view.linked).length;

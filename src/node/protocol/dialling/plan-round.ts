@@ -62,8 +62,8 @@ export interface DialPlan {
 }
 
 /**
- * Plans one round of dialling. If the node has too few links, it dials more members. If it has too many, it
- * closes some. Otherwise it may trade one link for a new one.
+ * Plans one round of dialling. A node with too few links dials more members, and a node with too many closes
+ * some links. Otherwise the node may replace one of its links with a link to a random member.
  */
 export function planRound(view: DialView): DialPlan {
   if (missesLinks(view)) return planDials(view, null);
@@ -95,9 +95,9 @@ export function planDials(view: DialView, only: readonly string[] | null): DialP
 
 // g[impl dial.worked]
 /**
- * If the node has no link at all, shortens the list `chosen` by dropping members that are unlikely to answer.
- * Only a few dials may run in parallel, and an unanswered dial runs until its time-out. Such dials must leave
- * room for the dials to the node's hubs.
+ * Applies only while the node has no link at all. Removes members that are unlikely to answer from `chosen`,
+ * the list of members to dial. Only a few dials may run in parallel, and an unanswered dial runs until its
+ * time-out. Too many unanswered dials would therefore delay the dials to the node's hubs.
  */
 function leaveRoom(
   view: DialView,
@@ -122,9 +122,9 @@ export function planImmediateDials(view: DialView, fingerprints: readonly string
 
 // g[impl transfer.other-link]
 /**
- * Plans one extra dial to a member that has answered before. The new link will replace an existing one. The
- * member with the fewest failed dials is chosen. If there is a tie, the one that was seen least recently
- * wins.
+ * Plans one extra dial, whose link will replace an existing link. It goes to a member that has answered a
+ * dial before. Among those, the member with the fewest failed dials is chosen, and in a tie the member that
+ * was seen least recently.
  */
 export function planOtherLink(view: DialView): DialPlan {
   const candidates = Object.entries(dialsInFlight(view).length < dialsMax ? view.book : {})
@@ -146,8 +146,9 @@ export function planOtherLink(view: DialView): DialPlan {
  * nothing unless a trade is due and no other dial is running.
  */
 function planTrade(view: DialView): DialPlan {
-  // A node with a metered connection replaces its link in only two cases. Either the node is cut off from the
-  // leader, or its peer has a metered connection too, and should not have to pay for this link.
+  // A node with a metered connection keeps a single link, and replaces it in only two cases. One is that the
+  // node is cut off from the leader. The other is that the peer's connection is metered too, so the peer
+  // should not have to pay for the link.
   const isToMetered = countedLinks(view).some((fingerprint) => view.book[fingerprint]?.metered);
   const isDue = view.roundsToTrade === 0 && (view.metered !== true || isCutOff(view) || isToMetered);
   const candidates = isDue && dialsInFlight(view).length === 0 ? waiting(view, null, true) : [];
@@ -156,9 +157,9 @@ function planTrade(view: DialView): DialPlan {
 }
 
 /**
- * Chooses the link to close after a replacement link to `newcomer` has opened. It picks a random link on
- * which no peer depends, and never the new one. Returns null if closing a link would leave the node with too
- * few.
+ * Chooses the link to close after a replacement link to the member `newcomer` has opened. The choice is
+ * random. It is never the new link, or a link that its peer depends on to stay connected. Returns null if
+ * closing a link would leave this node with too few links.
  */
 export function tradedAway(
   view: LinksView & Pick<DialView, 'random'>,
@@ -175,8 +176,9 @@ export function tradedAway(
 function planRetirement(view: DialView): DialPlan {
   const surplus = countedLinks(view).length - linkBounds(view).most;
   const [shuffled, random] = shuffle(spareLinks(view), view.random);
-  // A node with a metered connection closes all but one of the links on which no peer depends. It prefers to
-  // keep a link that it dialled itself.
+  // A node with a metered connection wants only one link. `shuffled` has the links that may be closed,
+  // because their peers do not depend on them. Keep one of these, preferably one that this node dialled, and
+  // close the rest.
   const isOwn = (fingerprint: string) => Number(view.book[fingerprint]?.direction === 'outbound');
   const retire = view.metered
     ? shuffled.toSorted((left, right) => isOwn(left) - isOwn(right)).slice(0, -1)
@@ -204,9 +206,10 @@ function waiting(view: DialView, only: readonly string[] | null, isTrade: boolea
 
 // g[impl dial.choice]
 /**
- * Orders the candidates for dialling. Half of the first `count` are the members that have been without a link
- * for longest. The other half are random, so that a large number of dead members cannot block the reachable
- * ones. The remaining candidates follow, in case some of the first have no usable address.
+ * Sorts the members that could be dialled. The caller dials the first `count` of them. Half of those are the
+ * members that have been without a link for longest. The other half are random, so that many dead members
+ * cannot crowd out the reachable ones. All remaining members follow, as substitutes for any that have no
+ * usable address.
  *
  * If the node has no link, or some of its dials go unanswered, members that have answered before are moved to
  * the front.
@@ -243,10 +246,9 @@ function planFor(
 
 // g[impl dial.unverified]
 /**
- * Returns the addresses at which to dial a member. Each unverified address from a peer (a hint) counts
- * against the rate limit `unverifiedLeft`, and is left out once that limit is used up. There is one
- * exception: if this node has reached the member before, as with a hub, the member's host name is always
- * included.
+ * Returns the addresses at which to dial a member. Dials to unverified addresses from peers (hints) are
+ * rate-limited, so at most `unverifiedLeft` hints are included. The member's host names are exempt from that
+ * limit if this node has dialled the member successfully before, as is usual for a hub.
  */
 function targetsOf(fingerprint: string, row: BookRow | undefined, unverifiedLeft: number) {
   const known = row?.addresses ?? [];

@@ -25,13 +25,17 @@ export interface WayIn {
   /** The node that is believed to be at this address, or null if that is unknown. */
   readonly fingerprint: string | null;
   readonly isBeingAsked: boolean;
-  /** How many times the address was asked for an introduction. */
+  /**
+   * How many times this address was asked for an introduction, in which the node at the address sends its
+   * version of the grove.
+   */
   readonly asked: number;
   /** True if some node answered the latest request for an introduction at this address. */
   readonly hasAnswered: boolean;
   /**
-   * The number of sweeps (passes over the list) since this address was last asked for an introduction. After
-   * a large answer, the count starts below zero, which delays the next request.
+   * How long ago this address was last asked for an introduction, counted in sweeps. A sweep is one periodic
+   * pass over the list of old addresses. After a large answer, the count starts below zero, which delays the
+   * next request.
    */
   readonly sweeps: number;
 }
@@ -44,14 +48,14 @@ interface WaysView extends ReachView {
 
 const waysInMax = 16;
 /**
- * The most addresses that are asked for an introduction at once. The same number is used for a second
- * purpose: this many of the newest addresses are asked more often than the rest.
+ * A node that has lost contact with its grove asks at most this many old addresses for an introduction at
+ * once. The number has a second use: this many of the newest addresses are asked more often than the rest.
  */
 export const introductionsMax = 4;
 /**
- * A large introduction delays the next request to the same address. The delay is one sweep (pass over the
- * list of addresses) for each multiple of this size. That bounds the traffic that a stranger at the address
- * can cause.
+ * After an address has answered with a large introduction, the next request to that address is delayed. The
+ * delay in sweeps (periodic passes over the old addresses) is the size of the answer divided by this number.
+ * That limits the traffic that a stranger at the address can cause.
  */
 export const introductionBytesPerSweep = 16_384;
 /**
@@ -60,14 +64,16 @@ export const introductionBytesPerSweep = 16_384;
  */
 const eagerTimes = 10;
 /**
- * How many sweeps (passes over the list) lie between two requests for an introduction to the same address.
- * `brisk` is about a minute, `slow` five minutes, and `rare` two hours.
+ * The pause between two requests for an introduction to the same old address. It is counted in sweeps, the
+ * periodic passes over the list of old addresses. `brisk` is about a minute, `slow` five minutes, and `rare`
+ * two hours.
  */
 const paces = { brisk: 3, slow: 12, rare: 320 };
 
 /**
- * Returns the addresses in a row of the address book that could lead back into the grove later. Host names
- * come first, because a name still works after its hub has moved to another machine.
+ * Returns those addresses of an address book row that are worth keeping, in case this node loses contact with
+ * its grove later. Host names come first, because a hub's name still works after the hub has moved to another
+ * machine.
  */
 export function waysInOf(row: Pick<BookRow, 'addresses'> | undefined): readonly string[] {
   return (row?.addresses ?? [])
@@ -77,8 +83,9 @@ export function waysInOf(row: Pick<BookRow, 'addresses'> | undefined): readonly 
 }
 
 /**
- * Takes address book rows of nodes that are not members. Returns the rows that have an address worth asking
- * for an introduction, in the order in which they should be asked.
+ * Takes the address book rows of nodes that are not members, for example because they were revoked. Returns
+ * only the rows with an address at which this node might find its grove again. The rows that are most likely
+ * to answer come first.
  */
 export function unlistedRows(rows: Book): Book {
   const useful = Object.keys(rows).filter((fingerprint) => waysInOf(rows[fingerprint]).length > 0);
@@ -118,11 +125,12 @@ export function waysInOfRows(rows: Book): readonly Pick<WayIn, 'address' | 'fing
 }
 
 /**
- * Returns the old addresses (ways in) that no ordinary dial tries, and that must therefore be asked for an
- * introduction.
+ * Returns the old addresses (ways in) that ordinary dials to members do not cover. This node can use them
+ * only by asking them for an introduction.
  *
- * An example is the address of a member that was revoked and then invited again. The revocation removed its
- * row from the address book, so its address is returned here until there is a link to it.
+ * For example, a member was revoked and then invited again. The revocation removed the member's row from the
+ * address book, so ordinary dials no longer try its address. This function returns that address until there
+ * is a link to the member.
  */
 export function openWaysIn({ waysIn, book, linked, fingerprint: own }: WaysView): readonly WayIn[] {
   return waysIn.filter(({ address, fingerprint }) => {
@@ -159,8 +167,8 @@ export function dueWaysIn(view: WaysView): readonly WayIn[] {
 }
 
 function paceOf(view: WaysView, { asked }: WayIn, isAmongNewest: boolean): number {
-  // A revoked node asks for introductions only seldom, because it may have to wait for years until it is
-  // invited again.
+  // If this node has been revoked, it asks its old addresses for an introduction only seldom. It may have to
+  // keep asking for years before it is invited again.
   if (!isListed(view.members, view.fingerprint)) return isAmongNewest ? paces.slow : paces.rare;
   if (asked < (isAmongNewest ? eagerTimes : 1)) return 1;
   return isAmongNewest ? paces.brisk : paces.slow;

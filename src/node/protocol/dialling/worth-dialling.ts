@@ -9,8 +9,9 @@ import type { LinksView } from './needed-links.ts';
 export interface ReachView extends LinksView {
   readonly book: Book;
   /**
-   * The allowance for failed dials: how many more addresses may be dialled without an answer. It is negative
-   * when it is overdrawn, and absent when there is no limit.
+   * How many more dials may go unanswered before the rate limit for failed dials applies. Each dialled
+   * address counts as one. The value can be negative, because some dials ignore the limit. It is absent when
+   * there is no limit.
    */
   readonly failedDialsLeft?: number;
   /** The number of rounds of dialling since a new report from the leader last arrived. */
@@ -21,9 +22,9 @@ export interface ReachView extends LinksView {
    */
   readonly isInDoubt?: boolean;
   /**
-   * While this node is taking over as leader, the fingerprint of the leader that it replaces, and null
-   * otherwise. A takeover first waits to hear from all reachable members, so every member is then worth
-   * dialling.
+   * The fingerprint of the old leader while this node is taking over from it, and null at other times. During
+   * a takeover every member is worth dialling, because the new leader first waits to hear from all reachable
+   * members.
    */
   readonly replacing?: string | null;
 }
@@ -42,16 +43,18 @@ export function isCutOff({ leads, roundsUnheard = 0 }: ReachView): boolean {
 }
 
 /**
- * Whether the node is searching for a route to the leader. Every node searches when it is cut off from the
- * leader. A node whose connection is not metered starts earlier, as soon as it is unsure of its route.
+ * Whether the node is searching for a route to the leader. Every node searches once it has had no report from
+ * the leader for a long time. A node whose connection is not metered also searches after it starts or a link
+ * breaks, until the next report from the leader arrives.
  */
 export function isSearching(view: ReachView): boolean {
   return isCutOff(view) || (view.isInDoubt === true && !view.leads && view.metered !== true);
 }
 
 /**
- * Whether the node has no known route to the leader, and so dials at its quickest pace. Having a link does
- * not prove a route, because two machines at one site keep their link to each other when both lose the hub.
+ * Whether the node has no known route to the leader, and so dials as often as it is allowed to. A node can
+ * have a link and still no route. For example, two machines at one site stay linked to each other when both
+ * lose their link to the hub.
  */
 export function missesLeader(view: ReachView): boolean {
   return isAlone(view) || isSearching(view);
@@ -71,9 +74,9 @@ export function worthDialling(view: ReachView, isTrade: boolean): (row: BookRow)
     if (failedDialsLeft > 0 || (alone && !metered)) return true;
     if ((alone || (!metered && isSearching(view))) && mayAnswer(row)) return true;
     if (isTrade) return false;
-    // The leader keeps dialling the members that it has reached before, because they may be unable to dial
-    // it. It cannot wait for a sign that the grove is partitioned. The only such sign is that the leader's
-    // reports stop arriving, and only the other members can see that.
+    // The leader always keeps dialling the members that it has reached before, because they may be unable to
+    // dial the leader. Other members dial more often when the leader's reports stop arriving, which is the
+    // only sign of a partition. The leader never gets that sign, so it cannot wait for it.
     if (leads && !metered && hasReach(row, 'dialled')) return true;
     if (hasAnswered(row) && (row.failures === 0 || row.isFresh)) return true;
     return row.isFresh && failedDialsLeft > -failedDialsAdvanceMax;
@@ -99,8 +102,9 @@ export function byReach(book: Book, fingerprints: readonly string[]): readonly s
 }
 
 /**
- * Returns the members that a node keeps redialling while it has no route to the leader. These are the members
- * that answered a dial most recently and have no link now. If the node uses hubs, these are its hubs.
+ * Returns the members that a node keeps redialling while it has no route to the leader. Among the members
+ * without a link, it picks those that answered a dial most recently. If the node connects through hubs, it
+ * picks those hubs.
  */
 export function lastReached(book: Book, linked: LinksView['linked'] = {}): readonly string[] {
   const answered = Object.keys(book).filter(

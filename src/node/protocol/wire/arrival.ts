@@ -10,8 +10,8 @@ import { highestLimits, lineBytesMax } from '../limits.ts';
  */
 export const arrivalBytesPerSecondMin = 500;
 /**
- * Once a link has received this many bytes, a payload counts as having started to arrive. The amount is small
- * enough to fit into the same packet as the peer's first hello.
+ * A node that waits for a payload assumes that the transfer has started once the link has received this many
+ * bytes. The number is small, so that these bytes can arrive in the same packet as the peer's first hello.
  */
 export const arrivalStartBytes = 500;
 /**
@@ -22,9 +22,9 @@ export const arrivalSilenceMsMax = 7_000;
 /** While a node waits for a payload, it checks the number of received bytes at this interval. */
 export const arrivalLookMs = 1_000;
 /**
- * A node stops waiting for a payload from a peer once it has received this many bytes from that peer. The
- * amount is enough for the payload and the messages before it, so a peer that sends more must be sending
- * something else.
+ * A node stops waiting for a payload once the peer has sent this many bytes without completing it. The limit
+ * leaves room for the payload and for the messages before it. So a peer that exceeds the limit must be
+ * sending something else.
  */
 export const arrivalBytesMax = 2 * lineBytesMax;
 /**
@@ -34,8 +34,9 @@ export const arrivalBytesMax = 2 * lineBytesMax;
 export const arrivalMsMax = Math.ceil(arrivalBytesMax / arrivalBytesPerSecondMin) * 1_000;
 
 /**
- * The time that the largest possible message takes to arrive at the lowest accepted rate. This assumes the
- * highest size limit that a grove can have. It is the time-out for messages of unknown length.
+ * The time that the largest possible message takes to arrive at the lowest accepted rate. Groves can raise
+ * their size limit for payloads, and this assumes the highest value allowed. It is used as the time-out for a
+ * message of unknown length.
  */
 export const longestArrivalMs = Math.ceil(highestLimits.lineBytesMax / arrivalBytesPerSecondMin) * 1_000;
 

@@ -47,8 +47,9 @@ export const diagnoseTimeoutMsMax = 60_000;
 export const nodeItself = 'grove-diagnosis-of-the-node-itself';
 
 /**
- * A diagnosis request with this name instead of an app's name is a ping. It asks only for the member's
- * challenge, which proves that the member is running and accepts this node as its leader.
+ * A diagnosis request with this name instead of an app's name is a ping, and runs no command. The member only
+ * replies with a signed `challenge` message. That reply proves that the member is running, and accepts this
+ * node as its leader.
  */
 export const signOfLife = 'grove-sign-of-life-of-the-node';
 
@@ -91,9 +92,9 @@ const refusals = ['no-app', 'no-command', 'running', 'too-often', 'unreadable'] 
 export type DiagnosisRefusal = (typeof refusals)[number];
 export type DiagnosisResult = Result<Diagnosis, DiagnosisRefusal>;
 /**
- * How a diagnosis ends for the leader. `silent` means that the member sent no challenge. `lost` means that it
- * sent the challenge, but no readable answer followed. `busy` means that this node has too many diagnoses
- * running, or is stopping.
+ * How a diagnosis ends for the leader. `silent` means that the member did not reply to the leader's first
+ * message. `lost` means that the member replied, but no readable result followed. `busy` means that the
+ * leader has too many diagnoses running, or is stopping.
  */
 export type DiagnosisOutcome = Result<Diagnosis, DiagnosisRefusal | 'silent' | 'lost' | 'busy'>;
 
@@ -155,8 +156,8 @@ export const failedRunTitle = '== the failed run';
 
 // g[impl diagnose.failed-run]
 /**
- * When an app has failed because of one of its commands, appends that command's output to the diagnosis. Does
- * nothing if the diagnosis already contains the output.
+ * Appends `output`, the output of the command that made an app fail, to the text of the app's diagnosis. Does
+ * nothing if the diagnosis already contains that output.
  */
 export function withFailedRun(diagnosis: string, output: string): string {
   const printed = output.trim();

@@ -7,7 +7,7 @@ import { lineBytesMax, shortLineBytesMax } from '../limits.ts';
 import { lineBytesMaxOf } from './messages.ts';
 import { peekCapacity, peekType } from './peek-type.ts';
 
-/** Says that a line was too long, which closes the stream. */
+/** Says that a received line was longer than its limit. The stream must then be closed. */
 interface FramingRefusal {
   readonly code: 'line_too_long';
   readonly detail: string;
@@ -38,17 +38,18 @@ export class LineSplitter {
   private readonly capacity: () => number | undefined;
 
   /**
-   * A line that carries a payload may declare the grove's capacity, which is its size limit for payloads.
-   * Such a line may then be longer than usual. The callback `capacity` returns the highest capacity that this
-   * sender may declare. It is called only when a line exceeds the default limit.
+   * A grove can raise its size limit for payloads, which is called its capacity. A line that carries a
+   * payload may declare that limit, and may then be longer than usual. The callback `capacity` returns the
+   * highest limit that the sender of this stream may declare. It is called only when a line exceeds the
+   * default limit.
    */
   constructor(capacity: () => number | undefined = () => undefined) {
     this.capacity = capacity;
   }
 
   /**
-   * How many bytes of the unfinished line have arrived. If this is above zero at the end of the stream, the
-   * last line was cut off.
+   * How many bytes of the unfinished line have arrived. If this is above zero when the stream ends, the last
+   * line was truncated.
    */
   get pendingBytes(): number {
     return this.length;
@@ -144,7 +145,10 @@ export class LineSplitter {
     return lineBytesMaxOf(type, named && Math.min(named, this.capacity() ?? 0));
   }
 
-  /** Checks the length of a line that arrived in one piece, by the same limits as for any other line. */
+  /**
+   * Checks the length of a line that arrived in one piece. The limits are the same as for a line that arrives
+   * in several pieces.
+   */
   private judge(line: Uint8Array): FramingRefusal | null {
     if (line.length <= shortLineBytesMax) return null;
     const bytesMax = this.allowance(line.subarray(0, shortLineBytesMax), line.length);

@@ -19,9 +19,11 @@ interface BootVerdict {
 
 // g[impl gossip.clone]
 /**
- * Checks the boot number in a link's first hello against the peer's earlier boot numbers. Do not pass later
- * hellos of a link. After the peer has restarted, a delayed hello could still arrive over its old link, and
- * the old boot number in it would look like a second process.
+ * Detects whether two processes use a peer's key. Each process has its own boot number, and this compares the
+ * number in a hello with the peer's earlier numbers.
+ *
+ * Call this only for the first hello of a link. A later hello could arrive over an old link after the peer
+ * has restarted. Its old boot number would then be mistaken for a second process.
  */
 export function judgeBoot(history: readonly string[], nonce: string): BootVerdict {
   if (history.at(-1) === nonce) return { history, conflict: false };

@@ -19,7 +19,10 @@ export interface PeerLink {
 interface LinkChoice {
   /** The link to keep, or null if hellos have not been exchanged on any link yet. */
   readonly keep: string | null;
-  /** The links to close as `duplicate`, after a grace period in which the peer can reach the same choice. */
+  /**
+   * The links to close with the code `duplicate`. They are closed after a grace period, which gives the peer
+   * time to make the same choice.
+   */
   readonly close: readonly string[];
 }
 
@@ -29,7 +32,7 @@ interface LinkChoice {
  * yet are left alone.
  *
  * `cloned` means that two processes use the peer's key. In that case the process that linked first keeps its
- * link. Otherwise the two processes would replace each other's link for ever.
+ * link. If the newest link won, the two processes would keep replacing each other's link for ever.
  */
 export function judgeDuplicateLinks(
   links: readonly PeerLink[],
@@ -38,13 +41,14 @@ export function judgeDuplicateLinks(
   { cloned = false }: { readonly cloned?: boolean } = {},
 ): LinkChoice {
   const greeted = links.filter((link) => link.greeted).sort((left, right) => left.order - right.order);
-  // Consider only the links to one process of the peer, identified by its boot number. Normally that is the
-  // process behind the newest link, because any earlier process has been killed. If two processes use the
-  // peer's key, it is the process behind the oldest link.
+  // The links may come from different processes of the peer, which have different boot numbers. Consider the
+  // links of only one process. Normally choose the process with the newest link, because the peer has
+  // restarted and its earlier process is dead. If two running processes use the peer's key, choose the
+  // process with the oldest link.
   const boot = greeted.at(cloned ? 0 : -1)?.boot;
   const alive = greeted.filter((link) => link.boot === boot);
-  // A peer that dials again has given up the link that it dialled before. So in each direction, only the
-  // newest link is a candidate.
+  // A node that dials again has given up the link that it dialled before. So only the newest outbound link
+  // and the newest inbound link can be kept.
   const outbound = alive.findLast(({ direction }) => direction === 'outbound');
   const inbound = alive.findLast(({ direction }) => direction === 'inbound');
   const ourClientWins = ourFingerprint < theirFingerprint;

@@ -51,8 +51,9 @@ export function judgeHello(
     };
   }
   // g[impl message.protocol-version]
-  // A peer whose hello lacks the flag `large` cannot read long patches. Refuse it as too old, because it
-  // would otherwise miss versions, and the operator would not see why.
+  // A peer whose hello lacks the flag `large` cannot read long patches. Refuse the peer as too old. If it
+  // were accepted, it would miss the versions that are sent as long patches, and the operator would not see
+  // why.
   if (hello.protocol_version < protocolVersion || hello.large !== true)
     return { kind: 'too-old', reason: otherReason('unsupported_protocol_version') };
   // g[impl message.grove-mismatch]
@@ -60,8 +61,9 @@ export function judgeHello(
     return { kind: 'abort', reason: 'grove_mismatch' };
   }
   // g[impl message.seq-regression]
-  // A hello names only a payload that the peer has stored, and a running process never returns to an earlier
-  // payload. So a hello with an earlier version than the previous hello is a fault.
+  // A hello announces the payload that the peer has stored, and a running node never goes back to an earlier
+  // payload. So the peer is faulty if this hello announces an earlier version than it announced before on
+  // this link.
   if (isLater(versionFrom(claimed.line, claimed.our_seq), versionFrom(hello.line, hello.our_seq)))
     return { kind: 'abort', reason: 'seq_regression' };
   return { kind: 'accept' };

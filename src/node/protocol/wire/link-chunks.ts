@@ -18,8 +18,9 @@ export interface ChunkMessage {
 }
 
 /**
- * After each `reports` line, a link's table of chunks is trimmed to this many. The table can be larger in
- * between, because new chunks are added before the `reports` line that uses them.
+ * Both ends of a link cache the recently sent chunks of report attachments. After each `reports` line, the
+ * cache is trimmed to this many chunks. It can be larger in between, because new chunks arrive before the
+ * `reports` line that uses them.
  */
 const keptMax = 2 * reportChunksMax;
 
@@ -28,7 +29,10 @@ export class LinkChunks {
   /** The texts of the chunks by digest, with the least recently used first. */
   readonly #texts = new Map<string, string>();
 
-  /** Returns the `chunk` lines that the sender has to send before this message. */
+  /**
+   * Returns the `chunk` lines to send before this `reports` message. They carry those pieces of the reports'
+   * attachments that the receiver does not have yet.
+   */
   linesBefore({ entries }: ReportsMessage): readonly Uint8Array[] {
     const lines: Uint8Array[] = [];
     for (const [digest, text] of entries.flatMap(carriedChunks)) {
@@ -45,8 +49,8 @@ export class LinkChunks {
   }
 
   /**
-   * The reports in a received message refer to chunks by digest. This looks those chunks up in the table, and
-   * returns the message with the chunks included.
+   * The reports in a received message name the chunks of their attachments only by digest. This method looks
+   * up the chunks that have arrived over this link, and returns the message with their texts filled in.
    */
   complete(message: ReportsMessage): ReportsMessage {
     if (this.#texts.size === 0) return message;

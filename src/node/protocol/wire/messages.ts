@@ -82,8 +82,8 @@ export interface MalformedLine {
 }
 
 /**
- * The messages that have the same `type` in the received line and after parsing. Two kinds do not: a patch is
- * sent as `version` and parsed as `patch`, and an unknown type is parsed as `unknown`.
+ * The messages whose `type` stays the same when they are parsed. The two exceptions are not in this union: a
+ * patch arrives as `version` and is parsed as `patch`, and any unknown type is parsed as `unknown`.
  */
 type LineMessage = GroveMessage | ChunkMessage | SideMessage | RosterMessage;
 
@@ -162,8 +162,8 @@ export function parseMessage(line: Uint8Array, base: PayloadLimits = payloadLimi
 }
 
 /**
- * Wraps the result of one message type's parser in a `MessageResult`. `fields` is used in the error text for
- * a malformed message, and lists the fields that may be wrong.
+ * Wraps the result of one message type's parser in a `MessageResult`. If the message is malformed, the error
+ * text quotes `fields`, a list of the fields that could be at fault.
  */
 function resultOf(
   type: LineMessage['type'],

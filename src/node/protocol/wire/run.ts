@@ -27,9 +27,12 @@ export const runAnswerMsMax = 60_000;
 export const runBodyCharactersMax = 88_064;
 export const runLineBytesMax = runBodyCharactersMax + 2_048;
 /**
- * The turns of a `run` exchange are numbered, and a turn is one request and its answer. These numbers have a
- * fixed meaning. `route` comes first, and tests whether the member answers. `order` carries the command. The
- * turns between `order` and `stop` carry the command's input and output.
+ * The exchange for one `seedling-ctl run` consists of numbered turns, and a turn is one request and its
+ * answer. These turns have a fixed meaning:
+ * - `route` tests whether the member answers.
+ * - `challenge` fetches a one-time key from the member.
+ * - `order` carries the command. The turns after it carry the command's input and output.
+ * - `stop` stops the command.
  */
 export const runTurns = { route: 0, challenge: 1, order: 2, stop: 0xff_ff_ff_ff } as const;
 
@@ -85,8 +88,8 @@ export function isRunByAuthor(message: RunMessage, verifier: Pick<PayloadVerifie
 }
 
 /**
- * Returns the context for encrypting a command (an order). The leader encrypts the command for the member, so
- * that no hub on the route can read it.
+ * Returns the HPKE context with which the command of `seedling-ctl run` (the order) is encrypted. The leader
+ * encrypts the command for the member, so that no hub on the route can read it.
  */
 export function orderContext(turn: RunTurn) {
   return { info: utf8Bytes(`grove run 1 ${keyOfTurn(turn)}`) };

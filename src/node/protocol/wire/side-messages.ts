@@ -18,7 +18,10 @@ interface Row {
    * is one that only a later release knows.
    */
   readonly read: (value: JsonObject) => object | 'unknown' | null;
-  /** The fields that may be wrong in a malformed message, as text for the error. Null leaves them out. */
+  /**
+   * For the error text about a malformed message: a list of the fields that could be at fault. If this is
+   * null, the error names no fields.
+   */
   readonly fields: string | null;
   readonly lineBytesMax: number;
 }

@@ -18,8 +18,9 @@ export class Acknowledgement {
   /** Something besides an acknowledgement has to be sent, such as stream data or a close. */
   #hasWords = false;
   /**
-   * The timer of the delayed acknowledgement. It is separate from the connection's keep-alive timer, which
-   * would otherwise have to be set twice for each message.
+   * The timer of the delayed acknowledgement. It is separate from the connection's keep-alive timer. A shared
+   * timer would have to be set twice for each message, first for the acknowledgement and then for the
+   * keep-alive.
    */
   #timer: unknown = null;
   /**

@@ -21,7 +21,10 @@
  * size leaves room for the IP and UDP headers.
  */
 const shortBytesMax = 500;
-/** The size of a probe datagram, which has room for a header and a few bytes of data. */
+/**
+ * The size of a probe, a short datagram that tests whether short datagrams still reach the peer. It has room
+ * for a header and a few bytes of data.
+ */
 export const probeBytes = 100;
 /**
  * After this many retransmission time-outs, a short datagram is sent to test whether short ones still get
@@ -30,15 +33,16 @@ export const probeBytes = 100;
  */
 const timeoutsBeforeProbe = 3;
 /**
- * A measuring period counts as bad when more than this share of its sent bytes is lost. Even a path that
- * drops all long datagrams does not lose every byte, because pieces of a payload get through in short
- * datagrams.
+ * Lost bytes are counted over measuring periods. If a period loses more than this share of its sent bytes, it
+ * suggests that the path drops long datagrams. The share is below 1 because even such a path delivers some
+ * bytes, in short datagrams.
  */
 const lostShareMin = 0.8;
 const badPeriodsMin = 2;
 /**
- * A measuring period normally ends when quiche reports a loss. Without such a report, the period is abandoned
- * after this many times its normal length, unless retransmissions keep timing out.
+ * Lost bytes are counted over measuring periods, and a period is judged only when quiche reports a loss. If
+ * no loss is reported, the period is abandoned after this many times its normal length. It goes on for longer
+ * only while retransmissions keep timing out.
  */
 const overdueFactor = 3;
 
@@ -57,14 +61,14 @@ export class LongDatagrams {
   readonly #nowMs: () => number;
   #countedLostBytes = 0;
   /**
-   * The number of retransmission time-outs since quiche last reported lost bytes, within the current
-   * measuring period. A keep-alive from the peer does not reset the count, because it does not show that a
-   * retransmission has arrived.
+   * The number of retransmission time-outs in the current measuring period since quiche last reported lost
+   * bytes. A keep-alive from the peer does not reset the count, because a keep-alive does not show that the
+   * peer has received our retransmission.
    */
   #timeouts = 0;
   /**
-   * The period that is being measured. It is null while only short datagrams are sent, so that an idle link
-   * needs no counting.
+   * The current period over which sent and lost bytes are counted. It is null while only short datagrams are
+   * sent, so that an idle link needs no counting.
    */
   #period: Period | null = null;
   /**
@@ -82,7 +86,10 @@ export class LongDatagrams {
     this.#lostBytes = lostBytes;
   }
 
-  /** Whether QUIC must limit its next datagram to `probeBytes`. */
+  /**
+   * Whether the next datagram must be a probe of at most `probeBytes`, which tests whether short datagrams
+   * still reach the peer.
+   */
   get isProbeDue(): boolean {
     return this.#hasTimerFired && this.#timeouts + 1 >= timeoutsBeforeProbe;
   }
@@ -129,8 +136,9 @@ export class LongDatagrams {
     }
     this.#timeouts = 0;
     this.#countedLostBytes += lostBytes;
-    // Never count more bytes as lost than were sent in this period. Quiche may report losses of datagrams
-    // from an earlier period, and those would hide that later datagrams got through.
+    // Never count more bytes as lost than were sent in this measuring period. Quiche may be reporting losses
+    // from an earlier period. Without the cap, those old losses could outweigh the datagrams that get through
+    // later in this period.
     period.lostBytes = Math.min(period.sentBytes, period.lostBytes + lostBytes);
     if (nowMs - period.sinceMs < this.#periodMs) return;
     const isBad = period.lostBytes > period.sentBytes * lostShareMin;

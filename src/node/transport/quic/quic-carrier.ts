@@ -68,7 +68,8 @@ export class QuicCarrier implements Carrier, UdpReceiver {
   }
 
   async release({ text }: ListenAddress): Promise<void> {
-    // Keep the closed socket in `#sockets`, because a dial in progress may still look it up as its source.
+    // Keep the closed socket in `#sockets`. A dial in progress may have chosen this address as its source,
+    // and may still look up the socket.
     this.#released = this.#sockets.get(text) ?? null;
     await this.#released?.close();
   }

@@ -53,7 +53,10 @@ export class QuicWire implements Wire, StreamWire {
   readonly #receiveInfo: NativeReceiveInfo;
   readonly #acknowledgement: Acknowledgement;
   readonly #long: LongDatagrams;
-  /** The start of the shared buffer `packet`, cut to the size limit of one datagram. */
+  /**
+   * A view of the shared buffer `packet` that is only as long as one datagram may be. Quiche writes outgoing
+   * packets into it.
+   */
   readonly #room: Uint8Array;
   #events: WireEvents | null = null;
   /**
@@ -123,24 +126,25 @@ export class QuicWire implements Wire, StreamWire {
     if (this.#events === null || port !== remote.port || socketHost !== remote.socketHost) return;
     try {
       this.#native.recv(datagram, this.#receiveInfo);
-      // The acknowledgement of this datagram can be delayed only if the datagram is counted here. Count it if
-      // it made data readable, or if a delayed acknowledgement is already pending. A datagram that follows a
-      // lost one makes nothing readable, so it is acknowledged at once.
+      // An acknowledgement can be delayed only if its datagram is recorded with `received`. Record this
+      // datagram if it made stream data readable, or if a delayed acknowledgement is already pending. If an
+      // earlier datagram was lost, this one makes nothing readable, and so is acknowledged at once.
       if (this.#acknowledgement.isWaiting || this.#native.isReadable()) this.#acknowledgement.received();
     } catch {
-      // Quiche has recorded the error and is closing the connection. Do not delay the next packet, because it
-      // is the close message. The connection's next call of `attend` sends it, and asks quiche for the
-      // reason.
+      // Quiche has recorded the error and is closing the connection. The next packet is the close message, so
+      // mark it as one that must not be delayed. The connection's next call of `attend` sends that packet,
+      // and asks quiche for the reason of the close.
       this.#acknowledgement.hasWords();
     }
     this.#heardAt = timers.monotonicMs();
     this.#long.heard();
     // `heldBytes` estimates the stream data that has arrived but cannot be read yet. Count only datagrams
-    // that are over half full, because after the handshake only stream data makes them so long.
+    // that are over half the size limit. After the handshake, a datagram of that length always carries stream
+    // data.
     if (datagram.length * 2 > limits.datagramBytesMax) this.heldBytes += datagram.length;
-    // Add the datagram to the byte count of `onWorn`, which limits how much memory a connection can
-    // accumulate. A short datagram counts as a full one, because it costs memory too: quiche keeps a record
-    // of each acknowledgement until the peer confirms it.
+    // Count the datagram's bytes for `onWorn`. The connection is replaced after a certain number of bytes,
+    // which limits the memory that quiche accumulates for it. A short datagram counts as a full one, because
+    // quiche also keeps a record of each acknowledgement until the peer confirms it.
     this.#events.heard(Math.max(datagram.length, limits.datagramBytesMax));
     // t[impl flow.lone-datagram]
     // Handle a single short datagram at once. A full datagram is usually followed by more, so read those
@@ -174,8 +178,8 @@ export class QuicWire implements Wire, StreamWire {
   pump(handshaking: boolean): boolean {
     const { socket, remote, limits, unreachable } = this.#options;
     // t[impl flow.acknowledged]
-    // Delay our acknowledgement only if the peer has acknowledged everything that we sent. Otherwise quiche
-    // may have more data that is ready to be sent now.
+    // Delay our acknowledgement only if the peer has acknowledged everything that we sent. While some of our
+    // data is unacknowledged, quiche may have more to send now, and a delay would hold that back too.
     if (!handshaking && this.#acknowledgement.mayWait && this.isDelivered()) {
       this.#acknowledgement.wait();
       return false;
@@ -185,8 +189,9 @@ export class QuicWire implements Wire, StreamWire {
     this.#acknowledgement.sent();
     for (let count = 0; count < limits.datagramsPerTurnMax; count += 1) {
       const made = this.#native.send(this.#long.isProbeDue ? packet.subarray(0, probeBytes) : this.#room);
-      // Watch for dropped long datagrams only after the handshake, because handshake packets cannot be
-      // shortened. Once stream data has arrived from the peer, both sides have finished the handshake.
+      // Watch for dropped long datagrams only after the handshake. The test needs to send short datagrams,
+      // and handshake packets cannot be shortened. Stream data from the peer shows that both sides have
+      // finished the handshake.
       if (this.#hasStreamData) this.#long.sent(made?.[0] ?? 0);
       if (made === null) return false;
       const datagram = Buffer.allocUnsafe(made[0]);
@@ -317,15 +322,16 @@ export class QuicWire implements Wire, StreamWire {
    */
   #lengthToSend(id: number, length: number): number {
     const perDatagram = this.#options.limits.datagramBytesMax - datagramOverheadBytes;
-    // Do not round down when no data is in flight, because no acknowledgement would come to make room for the
-    // remaining bytes.
+    // Normally the length is rounded down to whole datagrams, and the rest is sent when the next
+    // acknowledgement arrives. Do not round if no data is in flight, because then no acknowledgement is on
+    // its way.
     if (length <= perDatagram || this.isDelivered()) return length;
     try {
       const capacity = this.#native.streamCapacity(id);
       return capacity >= length ? length : capacity - (capacity % perDatagram);
     } catch {
-      // Quiche does not know the stream, which is either new or broken. The caller's attempt to send will
-      // open a new stream, or report the error of a broken one.
+      // `streamCapacity` throws if quiche does not know the stream, which is then either new or broken. Let
+      // the caller try to send. That opens a new stream, or reports the error of a broken one.
       return length;
     }
   }
@@ -351,8 +357,8 @@ export class QuicWire implements Wire, StreamWire {
   }
 
   /**
-   * Sends a delayed acknowledgement. Normally the connection has nothing more to do. It is woken up only if
-   * sending failed, or if other frames were sent too or are still waiting to be sent.
+   * Sends a delayed acknowledgement. Normally that is all, and the connection is not woken up. It is woken up
+   * if sending failed, if more packets are waiting, or if some sent data is still unacknowledged.
    */
   #acknowledge(): void {
     try {

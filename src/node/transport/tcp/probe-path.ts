@@ -1,7 +1,7 @@
 /**
- * Tests whether the path to a node drops long packets. The test makes TCP connections and sends zeros, a few
- * on some connections and a full packet on others. A node immediately closes a connection that does not begin
- * with TLS. So if a connection is closed, its first packet has arrived.
+ * Tests whether the path to a node drops long packets. The test opens several TCP connections, and sends
+ * zero-valued bytes on each: either a few, or enough to fill a packet. A node immediately closes a connection
+ * that does not begin with TLS. So if the node closes a connection, the packet has reached it.
  */
 import { createConnection } from 'node:net';
 import { parseHostPort } from './proxy-tunnel.ts';
@@ -17,8 +17,9 @@ const tries = 4;
 const connectMs = 3_000;
 const shortAnswerMs = 3_000;
 /**
- * How long to wait for the answer to a long packet. The time is enough for two retransmissions. It ends
- * before the operating system would retry with shorter packets by itself.
+ * How long to wait for the answer to a long packet. The time is enough for two retransmissions. It must not
+ * be much longer, because the operating system would then retry with shorter packets, which would get
+ * through.
  */
 const longAnswerMs = (roundTripMs: number) => 1_000 + 7 * roundTripMs;
 
@@ -40,7 +41,10 @@ export async function dropsLongPackets(address: string): Promise<boolean> {
   return long.length * 2 > tries && long.every((one) => one === 'no-answer');
 }
 
-/** Sends `bytes` zeros over a new connection, and measures the milliseconds until the answer. */
+/**
+ * Sends `bytes` zero-valued bytes over a new TCP connection. Measures the milliseconds until the node
+ * answers, which it normally does by closing the connection.
+ */
 function answerTo(
   to: { readonly host: string; readonly port: number },
   bytes: number,

@@ -27,9 +27,9 @@ let open: OpenSocket | null | undefined;
 
 // t[impl carrier.short-segments]
 /**
- * Returns an unconnected TCP socket with a small segment size, or null if the system cannot create one. The
- * dial then uses an ordinary socket instead. No error is reported here. If the system cannot create any
- * socket at all, the ordinary one fails too, and the dial reports that.
+ * Returns an unconnected TCP socket with a small segment size. Returns null if the system cannot create one,
+ * and the dial then uses an ordinary socket. That hides no error: if the system cannot create any socket at
+ * all, the ordinary socket fails too, and the dial reports that failure.
  */
 export function socketWithShortSegments(family: 4 | 6): Socket | null {
   if (open === undefined) open = load();

@@ -15,7 +15,10 @@ const windowBytes = 4 * 1_048_576;
  */
 const clientStreamsMax = 128;
 
-/** The distance between two consecutive stream ids of one kind. */
+/**
+ * Stream ids of one kind count up in steps of this size, because the two lowest bits of an id encode the
+ * kind.
+ */
 const idStep = 4;
 
 interface StreamState {
@@ -51,9 +54,9 @@ export class TcpStreams implements StreamWire {
   readonly #streams = new Map<number, StreamState>();
   readonly #readable = new Set<number>();
   /**
-   * Stream ids count up separately for each kind of stream (client or server, bidirectional or not). This map
-   * has the id that the peer should use next for each kind. If the peer jumps ahead, the ids in between go
-   * into `#skipped`, because it may still open them later.
+   * There are four kinds of stream: opened by the client or the server, and bidirectional or not. Each kind
+   * has its own sequence of ids. This map has the id that the peer should use next for each kind. If the peer
+   * skips some ids, they go into `#skipped`, because the peer may still open those streams later.
    */
   readonly #nextIds = new Map<number, number>();
   readonly #skipped = new Set<number>();
@@ -210,8 +213,9 @@ export class TcpStreams implements StreamWire {
     const kind = id % idStep;
     const next = this.#nextIds.get(kind) ?? kind;
     if (id < next) return this.#skipped.delete(id) ? this.#add(id) : null;
-    // Allow twice as many open streams as the limit says. A stream that the peer has finished no longer
-    // counts on the peer's side, but it still counts here until we have read its data.
+    // Allow twice as many open streams as the limit says, because the two sides count differently. The peer
+    // stops counting a stream as soon as it has finished it. We count the stream until we have read all its
+    // data.
     const max = 2 * this.#openMax(id & serverBit, id & unidirectionalBit);
     if (this.#countOpen(kind) >= max || (id - next) / idStep + this.#skipped.size >= max)
       return 'more streams than allowed';

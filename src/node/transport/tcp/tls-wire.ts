@@ -51,8 +51,8 @@ const socketBufferedBytesMax = 262_144;
 const controlFramesMax = 4_096;
 /**
  * The size limit of the TLS records that we send. It is small, because the receiver can decrypt a record only
- * when all of it has arrived. The record that contains the hello has to arrive within five seconds, even at
- * the minimum transfer rate.
+ * when all of it has arrived. A peer waits only five seconds for our `hello` message. So the record with that
+ * message has to arrive in this time, even on the slowest supported network.
  */
 const recordBytesMax = 2_048;
 const handshakeFailure = 40;
@@ -80,9 +80,9 @@ export class TlsWire implements Wire {
   /** How many bytes the underlying connection had read when TLS last delivered data. */
   #deliveredBytes = 0;
   /**
-   * The deadline for a closing connection, in monotonic milliseconds. Until then it waits for its close
-   * message to be sent, and for the peer to close its side. The wait is as long as the time-out of a
-   * handshake.
+   * The time until which a closing connection stays open, in monotonic milliseconds. The connection waits for
+   * its close message to be sent, and for the peer to close its side. It waits at most as long as a handshake
+   * may take.
    */
   #lingersUntil = 0;
 
@@ -269,9 +269,10 @@ export class TlsWire implements Wire {
     }
     this.#heard();
     // t[impl idle.slow-reader]
-    // If we have been receiving for a while without sending anything, send an `alive` frame to show that we
-    // are still here. Normally the peer asks for one with an `ask` frame. But on a slow network, that frame
-    // can be stuck behind the peer's own data until the peer's idle time-out has expired.
+    // If we have been receiving for a while without sending anything, send an `alive` frame without being
+    // asked. Normally the peer asks for it with an `ask` frame. But on a slow network, the `ask` frame can be
+    // queued behind the peer's own data for a long time. The peer would hear nothing from us meanwhile, and
+    // would reach its idle time-out.
     const isMute = this.#heardAt - this.#wroteAt >= this.#options.limits.keepAliveMs;
     if (isMute && this.#out.length === 0) this.#write(frame(frameKinds.alive, 0));
   }
@@ -343,8 +344,8 @@ function peerOf(socket: TLSSocket): WirePeer {
 }
 
 /**
- * Maps errors that our own OpenSSL raises to the numbers of TLS alerts, so that both ends and both carriers
- * report the same reason.
+ * Maps errors that the local OpenSSL raises to the numbers of the matching TLS alerts. A failed handshake is
+ * then reported with the same reason at both ends, and over both QUIC and TCP.
  */
 const ownAlerts: { readonly [code: string]: number } = {
   ERR_SSL_NO_SUITABLE_SIGNATURE_ALGORITHM: handshakeFailure,
