@@ -26,7 +26,9 @@ export type MemberCount = { readonly members_count: number };
 /** The version from which a recovered or refounded grove continues. */
 export type StartingPoint = {
   readonly from_seq: number | null;
-  /** Members that a later version had removed, and that are now back. */
+  /**
+   * The members that are back in the grove, because it continues from a version from before their removal.
+   */
   readonly members_back: readonly KnownKey[];
   /** Parts of the payload that were dropped as unknown to this release. */
   readonly dropped_parts: readonly string[];

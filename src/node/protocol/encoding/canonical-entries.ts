@@ -21,9 +21,9 @@ export interface Layout {
 const layouts = new WeakMap<Uint8Array, ReadonlyMap<number, Layout>>();
 
 /**
- * Caches where the entries of objects and arrays begin in these bytes. The code that printed the bytes
- * already knows the positions, so `entriesOf` need not scan megabytes to find them again. The key of `known`
- * is the offset at which an object or array starts, or at which its field name starts.
+ * Caches where the entries of objects and arrays begin in these bytes, so that `entriesOf` need not scan
+ * megabytes to find them. The code that printed the bytes passes the positions in `known`. That map is keyed
+ * by the offset at which an object or array starts, or at which its field name starts.
  */
 export function rememberLayouts(canonical: Uint8Array, known: ReadonlyMap<number, Layout>): void {
   layouts.set(canonical, known);

@@ -132,9 +132,9 @@ const withOtherReaders = memoized((payload: Payload) => {
 });
 
 /**
- * Remembers the secrets of single members that were found to have all their keys. Each secret maps to the
- * leader and standbys at the time of that check. While no trial is running, such a secret's readers change
- * only when the leader or the standbys do, so the check need not be repeated until then.
+ * Caches the check that a single member's secret has a wrapped key for each of its readers. The cached value
+ * lists the leader and the standbys at the time of the check. While no trial is running, the secret's readers
+ * change only if that list changes. So the check can be skipped while the list is the same.
  */
 const servedUnder = new WeakMap<SealedValue, string>();
 

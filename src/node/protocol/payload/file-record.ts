@@ -42,8 +42,8 @@ export const emptyFileRecord: FileRecord = { seq: 0, takenBack: [], deployed: []
  */
 export const seatOf = (fingerprint: string, group: string): Place => ({ name: `@${fingerprint}`, on: group });
 /**
- * The inverse of `seatOf`: returns the member's fingerprint, or undefined if the `Place` is that of an
- * ordinary param.
+ * If this `Place` stands for a group membership (see `seatOf`), returns the member's fingerprint. Returns
+ * undefined if it stands for an ordinary param.
  */
 export const seatedMember = ({ name }: Place) => (name.startsWith('@') ? name.slice(1) : undefined);
 
@@ -101,7 +101,7 @@ export function differsAt(before: Payload, after: Payload, place: Place): boolea
     : before.groups !== after.groups && stateAt(before, place) !== stateAt(after, place);
 }
 
-/** One step from a payload to the next, with the change that causes it. */
+/** The input for updating the file record: a change, and the payloads before and after it. */
 export interface RecordStep {
   readonly change: Change;
   /** True if the leader makes the change automatically, and false if a person asked for it. */
@@ -111,8 +111,8 @@ export interface RecordStep {
 }
 
 /**
- * Returns the record as it is after this step. If the step changes nothing in it, the same object is
- * returned.
+ * Returns the file record, updated for one published change. If the change does not affect the record, the
+ * same object is returned.
  */
 export function recordAfter(record: FileRecord, step: RecordStep): FileRecord {
   const { change, before, after } = step;
@@ -125,8 +125,8 @@ export function recordAfter(record: FileRecord, step: RecordStep): FileRecord {
     joined: joinedAfter(known.joined, step),
     tabled: tabledAfter(known.tabled, step),
   };
-  // When the leader changes, raise the record's `seq` even if its entries are the same. The new leader's copy
-  // then counts as newer than any record that an earlier leader has stored.
+  // When the leader changes, raise the record's `seq` even if its entries are the same. Records are compared
+  // by `seq`, so this one then wins over any record that an earlier leader has stored.
   const isInherited = before.leader_fp !== after.leader_fp && record.seq > 0;
   return hasSameEntries(record, next) && !isAhead && !isInherited ? record : { ...next, seq: after.seq };
 }
@@ -150,8 +150,10 @@ export function withFileFacts(record: FileRecord, facts: FileFacts): FileRecord 
 
 // g[impl taken-back.founded]
 /**
- * Converts the record for a new grove that replaces the old one (`found-again`). Version numbers start again
- * at 1 there, so the old entries get `seq` 0, which no version has. References to undone secrets also become
+ * Converts the file record for a new grove that replaces the old one (the command `found-again`). The new
+ * grove numbers its versions from 1 again, so entries from the old grove get `seq` 0, which no version has.
+ *
+ * An undone secret is recorded by the number of a version that has it, such as `#42`. That number becomes
  * `#0`, because the old grove's versions can no longer be opened.
  */
 export function recordOfNewGrove(record: FileRecord, { members }: Pick<Payload, 'members'>): FileRecord {
@@ -201,7 +203,8 @@ function takenBackAfter(known: readonly TakenBack[], step: RecordStep): readonly
   const kept = known
     .flatMap((one) => {
       const [member, level] = [seatedMember(one), one.on ?? ''];
-      // Keep an entry under both names of a renamed group, because the params file may use either.
+      // When a group is renamed, record its undone values under both the old and the new name. The next
+      // params file may use either name.
       if (level === renamed?.from) return [one, { ...one, on: renamed.to }];
       const successor = successorOf(member ?? level);
       if (successor === (member ?? level)) return one;
@@ -243,9 +246,9 @@ function placesGoingBack({ change, isOwn, before }: RecordStep): readonly Place[
 }
 
 /**
- * Returns a function that maps a level before this step to the same level after it. A removed member maps to
- * the member that replaced it, which is the member that now has its label, or to undefined if there is none.
- * Groups and remaining members map to themselves.
+ * Returns a function that says where a level's entries belong after this change. If a member was replaced,
+ * its fingerprint maps to that of the member that now has its label. If a member was removed without a
+ * replacement, it maps to undefined. Groups and remaining members map to themselves.
  */
 function successors({ before, after }: RecordStep): (level: string) => string | undefined {
   if (before.members === after.members) return (level) => level;
@@ -259,12 +262,12 @@ function successors({ before, after }: RecordStep): (level: string) => string | 
 }
 
 /**
- * Cuts the list of undone values down to `max` entries. The space is shared equally between versions, and
- * within a version between params. Newer entries are preferred.
+ * Cuts the list of undone values down to `max` entries. Each version gets an equal share of the entries, and
+ * each param gets an equal part of its version's share. Newer entries are preferred.
  *
- * Equal shares lose little: one entry from an undone commit is enough to detect a params file that still
- * contains that commit. They also ensure that undoing a large commit does not evict the entry for an undo of
- * a single value.
+ * Undoing one git commit can undo many values. It is enough to keep one of them, because one value reveals a
+ * params file that still contains the commit. Equal shares also stop such a large undo from evicting the only
+ * entry of a small undo.
  */
 export function mostTelling(all: readonly TakenBack[], max: number): readonly TakenBack[] {
   if (all.length <= max) return all;

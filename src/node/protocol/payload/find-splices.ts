@@ -154,8 +154,9 @@ function commonTail({ base: one, next: other }: Sides<DataView>, pair: Pair, byt
  * Merges neighbouring changes until at most `splicesMax` splices remain, because receivers accept no more.
  * The changes that are closest together are merged first.
  *
- * As long as more than `payloadSplicesMax` splices remain, two changes are also merged if sending the
- * unchanged bytes between them costs no more than an extra splice.
+ * A raised capacity allows more splices than the default limit, `payloadSplicesMax`. These extra splices are
+ * used only where they save bytes: the unchanged gap between two changes must be longer than the overhead of
+ * a splice.
  */
 function joinNearest(changes: readonly Pair[], splicesMax: number): readonly Pair[] {
   const gaps = changes.map(({ base }, index) => ({

@@ -113,8 +113,8 @@ export function judgeCandidate(holding: Holding, message: VersionMessage): Candi
   const succession = read.value;
   const candidate = versionOf(succession, seq, '');
   const isFirst = holding.version.seq === 0;
-  // If this node's payload was published after a recovery with the recovery key, every payload from before
-  // that recovery is stale. There is no need to check its signature.
+  // If the recovery key has appointed a leader, this node no longer trusts the leaders from before that
+  // recovery. Treat an older payload as stale right away, without checking who signed it.
   // g[impl terms.recovery]
   const isEnded = !isFirst && pinsOfHolding(holding).founder === null && isLater(holding.version, candidate);
   if (isEnded) return { kind: 'stale', seq };
@@ -156,9 +156,9 @@ function strangerProblem(holding: Holding, { terms }: Succession, leader: Json |
     return leader === expected ? null : 'the version names another leader than this node has';
   }
   const [first] = terms;
-  // A chain that began with a recovery is acceptable only if this node knows the recovery key. The exception
-  // is a node that joins by address, which cannot know that key yet. Such a node checks below that the chain
-  // includes the leader that its operator named.
+  // If the payload's chain of leaders began with a recovery, this node must know the recovery key to accept
+  // it. A node that joins by address is exempt, because it cannot know that key yet. For a joining node, the
+  // code below checks instead that the chain includes the leader that the operator named.
   if (first.recovery !== undefined && (recoveryKey !== null || !isJoining))
     return recoveryKey === null ? 'the leader began with a recovery key that this node does not know' : null;
   const leaders = terms.map(({ leader_key }) => fingerprintOfKey(leader_key));

@@ -27,9 +27,10 @@ export function nameInFile(written: string): string {
 }
 
 /**
- * Like `nameInFile`, for a name that a person has typed. Two kinds of text are left unchanged. A text with
- * spaces probably comes from a misplaced quote, and a text that begins with `member.` refers to the member's
- * label.
+ * Converts a name that a person has typed to Grove's spelling, like `nameInFile`. Two kinds of text are left
+ * unchanged:
+ * - A text with spaces, which probably comes from a misplaced quote.
+ * - A text that begins with `member.`, such as the pseudo-param `member.label`.
  */
 export function typedName(typed: string): string {
   return /\s|^member\./.test(typed) ? typed : nameInFile(typed);

@@ -1,5 +1,6 @@
 /**
- * Computes the differences between two payloads. The result is used for events, the history, trust and apps.
+ * Computes the differences between two payloads. The node uses them to emit events, to write the history, to
+ * update which keys it trusts, and to update apps.
  */
 import { diffLevels } from '../levels/diff-levels.ts';
 import { usesLevels } from '../levels/places.ts';

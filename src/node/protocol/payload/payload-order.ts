@@ -71,8 +71,8 @@ export function compareTermChains(left: string | undefined, right: string | unde
   if (byBeginner !== 0) return byBeginner;
   for (const [index, step] of one.steps.entries()) {
     const against = other.steps[index];
-    // `other` cannot run out of steps before `one`. The previous step was equal in both chains and named a
-    // successor, and a step with a successor is never the last.
+    // `other` must have a step at this position. The previous step was the same in both chains and named a
+    // successor, and a step that names a successor is always followed by another step.
     assert(against !== undefined, 'a chain goes on as long as there are successors');
     const decided = compareSteps(step, against);
     if (decided !== 0) return decided;

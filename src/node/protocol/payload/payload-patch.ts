@@ -73,7 +73,7 @@ export function patchedPayload(
     previous = field[0];
     fields.push({ start: from, end: end + shift, name: previous });
   }
-  // Splices that lie after the last field also need the whole payload to be parsed.
+  // If a splice lies after the last field, fall back to parsing the whole payload.
   if (next < splices.length) return readCanonicalObject(patched, limits);
   knownFields.set(patched, fields);
   return payload;

@@ -33,12 +33,13 @@ const readerValues = 3;
 const envelopeValues = 4;
 const warnedShare = 4 / 5;
 /**
- * The bytes to reserve for each future leader. They cover its grant, the first entry of `terms` and the
- * recovery key.
+ * The bytes to reserve for each future leader. They cover the leader's grant, the first entry in the list of
+ * leaders (`terms`), and the recovery key.
  */
 const grantBytes = 512;
 /**
- * The minimum number of bytes to reserve for a trial. It is enough to try the app that upgrades Grove itself.
+ * The minimum number of bytes to reserve for a trial. It is enough for a trial of the app that upgrades Grove
+ * itself.
  */
 const trialBytesMin = 16_384;
 /**
@@ -67,7 +68,10 @@ export interface Room {
 export interface RoomUse extends Room {
   /** The bytes that one more member takes, on average. */
   readonly bytes_per_member: number;
-  /** The bytes that are needed to add a standby, hand the grove over and try an app, all together. */
+  /**
+   * The free space that is needed to do all of these: add a standby, hand over to a new leader, and run a
+   * trial of an app.
+   */
   readonly bytes_to_keep_free: number;
   /** The parts of the payload, largest first. They add up to `bytes_used`. */
   readonly parts: readonly RoomPart[];
@@ -108,8 +112,9 @@ export function roomOf(payload: Payload): Room {
 }
 
 /**
- * Whether the payload is running out of bytes or JSON values, which a higher capacity would fix. The limits
- * on members and params are ignored here, because they do not grow with the capacity.
+ * Whether the payload is near its limit on bytes, or near its limit on the number of JSON values. A higher
+ * capacity would raise both limits. The limits on members and params are ignored here, because they do not
+ * grow with the capacity.
  */
 export const isShortOfBytes = memoized((payload: Payload): boolean => {
   const { payloadBytesLeaderMax: bytesMax, jsonValuesMax } = limitsOf(payload.capacity?.bytes);
@@ -150,8 +155,9 @@ export function sizeOfMember(payload: Payload): JsonSize {
 }
 
 /**
- * Returns the bytes to keep free for adding a standby, handing the grove over and trying the largest app. The
- * standby and the new leader each need a wrapped key for every secret that has its own key.
+ * Returns the bytes that a payload should keep free for three things: adding a standby, handing over to a new
+ * leader, and a trial of the largest app. The standby and the new leader each need a wrapped key for every
+ * secret that has its own key.
  */
 export function reserveBytes(payload: Payload): number {
   const keyed = allSecrets(payload).filter((secret) => secret.for !== undefined);

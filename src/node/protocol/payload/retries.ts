@@ -24,23 +24,30 @@ import { integerMax } from '../limits.ts';
 import type { Json, JsonObject, Payload, Retry, RetryScope, Succession, VersionId } from '../types.ts';
 import { isName, labelProblem } from './names.ts';
 
-/** The maximum number of requests of each kind in one payload. When there are more, the oldest is dropped. */
+/**
+ * A payload holds at most this many requests of each kind (retry, restart or resume). When there are more,
+ * the oldest is dropped.
+ */
 export const retriesMax = 64;
 
 /**
- * Requests are nested in the payload's field `after`, which normally names a version. If the payload has no
- * `after` of its own, this dummy version is used to hold them.
+ * Requests to retry, restart or resume are nested in the payload's field `after`, which normally names a
+ * version. If the payload has no `after` of its own, this dummy version is used to hold the requests.
  *
- * The dummy is harmless. Unless the leader has raised `issue`, `after` is used only as an upper bound for a
- * version number, and the dummy's `seq` is the highest possible.
+ * The dummy is harmless. A payload lacks a real `after` only while its leader has withdrawn no standby's
+ * grant. In that case `after.seq` serves only as an upper bound for a version number, and the dummy has the
+ * highest possible `seq`.
  */
 const noBase: VersionId = { hash: '0'.repeat(64), seq: integerMax };
 /**
- * The dummy version that replaces `noBase` in the signed JSON when the payload has rollback marks
- * (`returns.ts`).
+ * A payload that names no real version in `after` uses a dummy version there (see `noBase`). This is the
+ * dummy for a payload with rollback marks (`returns.ts`).
  */
 const noBaseWithReturns: VersionId = { ...noBase, hash: 'f'.repeat(64) };
-/** The dummy version that replaces `noBase` in the signed JSON when the payload has requests to resume. */
+/**
+ * A payload that names no real version in `after` uses a dummy version there (see `noBase`). This is the
+ * dummy for a payload with requests to resume an app.
+ */
 const noBaseWithResumes: VersionId = { ...noBase, hash: 'e'.repeat(64) };
 
 /**
@@ -59,10 +66,13 @@ export function requestKind({ restart, resume }: RetryScope): RequestKind {
 // g[impl retry.field] g[impl resume.field]
 /**
  * Builds the field `after` for a payload that has requests, a displaced trial or rollback marks (`returns`).
- * Every release must serialise a stored version exactly as it was signed, so these rules can never change:
- * - The dummy version `noBase` always comes with a `retries` list.
- * - If there are returns or resumes, an empty `retries` list is left out, unless there are also restarts or a
- *   displaced trial.
+ *
+ * Every release must serialise a stored version exactly as it was signed. So the rule for an empty `retries`
+ * list can never change. The empty list is left out only if both of these hold:
+ * - The payload has rollback marks or requests to resume.
+ * - It has no requests to restart and no displaced trial.
+ *
+ * The dummy version `noBase` therefore always comes with a `retries` list.
  */
 export function afterWithRetries(
   requests: readonly Retry[],
@@ -99,8 +109,8 @@ export function afterWithoutRetries(after: VersionId): Pick<Succession, 'after'>
 
 // g[impl retry.field]
 /**
- * Reads a payload's requests. Returns undefined if the payload has none. Returns null if this release cannot
- * read one of the lists, in which case all requests in the payload are ignored.
+ * Reads a payload's requests to retry, restart or resume apps. Returns undefined if it has none. Returns null
+ * if this release cannot read one of the lists, in which case all requests in the payload are ignored.
  */
 export function readRetries({ after }: JsonObject): readonly Retry[] | null | undefined {
   if (!isObject(after) || (after.retries === undefined && after.resumes === undefined)) return undefined;
@@ -204,8 +214,9 @@ export function retryId({ seq, at }: Retry): string {
 
 // g[impl retry.scope]
 /**
- * Returns a function that tells whether a request applies to a member. If the request names a param, it
- * applies to the members that get their value of that param from the level `on`.
+ * Returns a function that tells whether a retry, restart or resume request applies to a member. A request may
+ * name a param and a level (`on`). It then applies to the members that get that param's value from that
+ * level.
  */
 export function askedBy({ on, param }: RetryScope, payload: Payload): (fingerprint: string) => boolean {
   if (param === undefined) {

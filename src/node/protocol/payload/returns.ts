@@ -15,8 +15,8 @@ const leftMax = 32;
 
 // g[impl apps.return-mark]
 /**
- * Reads the marks that record rollbacks of apps. An unreadable mark is dropped, and so does not authorise a
- * rollback.
+ * Reads the payload's rollback marks, each of which says that an app was rolled back. An unreadable mark is
+ * dropped, so a member does not treat that change as a rollback.
  */
 export function readReturns({ after }: JsonObject): Pick<Payload, 'returns'> {
   const listed: readonly Json[] = isObject(after) && Array.isArray(after.returns) ? after.returns : [];
@@ -36,8 +36,9 @@ function isMark(entry: Json): entry is ReturnMark {
 }
 
 /**
- * Adds rollback marks to the payload. A mark is dropped once no level uses the release that it rolled back
- * to. If several levels roll back to the same release, they share one mark.
+ * Adds rollback marks to the payload. Each mark names the release to which an app was rolled back, and is
+ * dropped once no level uses that release. If several levels roll back to the same release, they share one
+ * mark.
  */
 export function withReturns(payload: Payload, added: readonly ReturnMark[] = []): Payload {
   if (payload.returns === undefined && added.length === 0) return payload;

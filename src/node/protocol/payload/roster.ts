@@ -78,8 +78,9 @@ export function provenCapacity(
   const succession = readSuccession(roster);
   if (grove_id !== current.grove_id || !isCapacity(capacity) || !isCount(seq) || !succession.ok)
     return undefined;
-  // If `current` was published after a recovery, a roster counts as newer only if its chain of leaders also
-  // began with the recovery key.
+  // Check whether the roster is newer than the `current` payload. Chains of leaders are compared before
+  // version numbers. So once the recovery key has been used, a roster from the earlier chain never counts as
+  // newer.
   const isAhead = isLater(versionOf(succession.value, seq, ''), versionOf(current, current.seq, ''));
   const isNewMember = isAhead && Array.isArray(members) && members.includes(fingerprint);
   if (!isNewMember && !isListed(memberFingerprints(current), fingerprint)) return undefined;

@@ -189,9 +189,9 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
 }
 
 /**
- * Called when a member has restarted. Returns the list of its ended processes, extended by the process that
- * wrote the report `last`. `replacedMs` is when the new process first reported. `lostMs` is when the leader
- * lost its link to the old process, if it had one.
+ * Called when a member has restarted. Returns the member's list of ended processes, with the process that
+ * wrote the report `last` added. `replacedMs` is when the new process first reported. `lostMs` is when the
+ * leader lost its link to the old process, if there was such a link.
  */
 function withEndOf(last: KnownReport, replacedMs: number, lostMs = replacedMs): readonly EndedProcess[] {
   const goneMs = lostMs < last.heardMs ? replacedMs : lostMs;

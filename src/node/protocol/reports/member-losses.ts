@@ -49,8 +49,8 @@ export interface Loss extends Pick<LostLink, 'hasLeft' | 'hasStopped' | 'isTooOl
   /** When the member's last link ended. */
   readonly sinceMs: number;
   /**
-   * The earliest time at which this node could have learned of the loss. Until then, the member counted as
-   * running.
+   * The earliest time at which this node could have learned that the member was lost. Before that time, this
+   * node considered the member to be running.
    */
   readonly knownMs: number;
   /**
@@ -98,16 +98,18 @@ export function lossesOf(
   }
   if (own === null) return losses;
   for (const link of own.lost) {
-    // If the member also reports this node as lost, then only the link broke, and the member is still
-    // running. But this counts only if another node relayed the member's report. A report that came directly
-    // was sent before the link broke, so it describes an earlier loss. Reports loaded from the disk have no
+    // This node has lost the member. If the member also reports this node as lost, then only the link between
+    // them broke, and the member is still running.
+    //
+    // That conclusion needs a report that another node relayed. A report that came directly over the link was
+    // sent before the link broke, so it must describe an earlier loss. Reports loaded from the disk have no
     // `isRelayed`, and count as relayed.
     const isMutual = known.get(link.fp)?.isRelayed !== false && hasLostToo(link, own.fingerprint);
     if (isHeardAfter(link) || isMutual) continue;
     const others = losses.get(link.fp);
-    // Both this node and others may have lost the member. Prefer this node's time, because it is exact. But
-    // if the others lost the member much later, it must have kept running after its link to this node ended.
-    // In that case keep their time.
+    // Other nodes may have lost the same member. Normally use the time at which this node lost it, because
+    // that time is exact. But if the other nodes lost the member much later, then the member kept running
+    // after its link to this node ended. In that case use the other nodes' time.
     if (others !== undefined && others.knownMs > link.sinceMs + noticedWithinMs) continue;
     const { sinceMs, hasLeft, hasStopped, isTooOld = others?.isTooOld } = link;
     const how = { hasLeft, ...(hasStopped && { hasStopped }), ...(isTooOld && { isTooOld }) };

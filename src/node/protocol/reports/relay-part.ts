@@ -118,8 +118,9 @@ export interface EndedProcess {
 }
 
 /**
- * A report whose signature was verified. After a change of leader, members forward old reports to the new
- * leader. Such a report has `heardMs`, an earlier time that is used instead of its real time of arrival.
+ * A report whose signature was verified. `heardMs` is set only for an old report that a member has forwarded
+ * to a new leader. It is a backdated time of arrival, so that the old report is not taken as proof that its
+ * author is still alive.
  */
 export interface VerifiedReport {
   readonly fingerprint: string;

@@ -91,8 +91,8 @@ export interface ListedApp {
    */
   readonly awaitsWindow?: true;
   /**
-   * Set if the leader has requested a restart of the app. It is the version that the member had when the
-   * restart began. While the restart is pending, it is the member's current version.
+   * Set if the leader has requested a restart of the app. The value is the grove version that the member had
+   * when the restart began. If the restart has not begun yet, the value is the member's current version.
    */
   readonly restartSeq?: number;
   /**
@@ -101,8 +101,8 @@ export interface ListedApp {
    */
   readonly hasRestartFailed?: true;
   /**
-   * The app's last change has failed, and the next one waits for the maintenance window. In this state the
-   * app accepts `retry`, but not `restart`.
+   * The app's last change has failed, and its next change is waiting for the maintenance window. An operator
+   * can use the command `retry` on such an app, but not `restart`.
    */
   readonly isRetryable?: true;
   /** This entry is not a real app. It describes the config of a program that embeds the node as a library. */

@@ -78,9 +78,11 @@ export function divideParams(all: FollowedParams, assigned: readonly AssignedPar
 
 // g[impl report.derived]
 /**
- * Runs on the leader, and builds the chunks that a member does not send, from the definitions of the member's
- * assigned apps. The result includes the chunk of an empty attachment `params`, because a member that has
- * only signed apps names that chunk in its report.
+ * A member does not send the params of its signed apps, because the leader can derive them from the apps'
+ * definitions. This function builds those chunks on the leader.
+ *
+ * The result also has the chunk of an empty `params` attachment. A member with only signed apps has no other
+ * params to send, so its report names that chunk.
  */
 export function deriveChunks(mask: string, assigned: readonly AssignedParams[]): Chunks {
   const included = ascending(assigned).filter((_, index) => !hasBit(mask, index));

@@ -83,9 +83,9 @@ export const pacingTimes = {
    */
   burstMax: 3_300,
   /**
-   * A node sends a second report this long after it starts. After a quick restart, the first report arrives
-   * just after the node's old links were lost. The leader cannot tell it from a report that was in transit
-   * when the node died. The second report proves that the node is running.
+   * A node sends a second report this long after it starts, to prove that it is running. After a quick
+   * restart, the first report is no proof. It arrives just after the node's old links were lost, so the
+   * leader cannot distinguish it from a report that was in transit when the node died.
    */
   afterStart: travelMsMax + 1_000,
   leaderPulse: 5 * 60_000,

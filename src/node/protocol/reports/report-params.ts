@@ -35,8 +35,8 @@ const useBits = { checked: 1, required: 2 };
  * digit for each param that says which lists it is in.
  */
 export function paramsAttachment({ byApp, follows, ...lists }: FollowedParams): ReportFields {
-  // Sort the apps by name. They arrive with the apps in trouble first, but this attachment must stay the same
-  // when an app fails.
+  // Sort the apps by name. In `byApp`, the apps in trouble come first. With that order, the attachment would
+  // change whenever an app fails.
   const apps = Object.fromEntries([...byApp].sort(([left], [right]) => (left < right ? -1 : 1)));
   const ofApps = digestsIn(Object.values(apps).join(''));
   const others = [...digestsIn(follows)].filter((digest) => !ofApps.has(digest));
@@ -87,9 +87,10 @@ export function listsDigest(digests: string, digest: string): boolean {
 export function listedForms(name: string, value: Value | undefined): readonly string[] {
   if (value?.kind === 'app') return [name];
   const patterns = Array.from(name, (_letter, index) => `${name.slice(0, index + 1)}*`);
-  // A program can only watch patterns that end in `-*`. But it receives only the secrets that it is granted,
-  // and the report then lists the grant's pattern if that is narrower. A grant's pattern may have its `*`
-  // anywhere after a dash, as in `db-pass*`.
+  // A program that embeds a node can watch only patterns that end in `-*`. Secrets need more patterns,
+  // because the program receives only the secrets that it was granted. If the granted pattern is narrower
+  // than the watched one, the report lists the granted pattern. A granted pattern may have its `*` anywhere
+  // after a dash, as in `db-pass*`.
   return value !== undefined && isSealed(value)
     ? [name, ...patterns.filter((pattern) => pattern.includes('-')).map(patternWithSecrets)]
     : [name, ...patterns.filter((pattern) => pattern.endsWith('-*'))];

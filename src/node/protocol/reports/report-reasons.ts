@@ -75,9 +75,9 @@ function shortened(line: string): string {
 }
 
 /**
- * Splits the decrypted reason for a failure into Grove's own description and the command's output. If the
- * definition has `tell_leader` but the command printed nothing, the description is also returned as the
- * output.
+ * Splits the decrypted reason for a failure into Grove's own description and the command's output. The app's
+ * definition may let the leader see the output (`tell_leader`). If it does, but the command printed nothing,
+ * the description is returned as the output too.
  */
 export function readReason(
   text: string,

@@ -205,9 +205,9 @@ function hear({ state, pacing, routing, evidence }: Turn, verified: ReportsVerif
   routing.hearNumbers(message);
   const taken = batch === undefined ? reports : reports.filter(({ fingerprint }) => fingerprint !== leader);
   const fresh = taken.filter(({ fingerprint, report }) => report.count > (known(fingerprint)?.count ?? -1));
-  // Find the reports that have a higher serial number (`count`) than the known one, but an older version.
-  // Such a report was written before its author lost its report counter. A peer is sending it back to the
-  // author, to remind the author which count it must exceed.
+  // Find the reminders. When a member loses its report counter, peers send one of its old reports back to it,
+  // to show which serial number (`count`) it must exceed. A reminder has a higher `count` than the member's
+  // latest known report, but names an older version.
   const reminders = fresh.filter(({ fingerprint, report }) => report.seq < (known(fingerprint)?.seq ?? 0));
   evidence.keep(fresh, now, from);
   routing.remind(linkId, recounting);

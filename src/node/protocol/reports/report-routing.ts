@@ -117,7 +117,10 @@ export const routingTimes = {
    * message over every link of the grove.
    */
   leaderRest: 60_000,
-  /** Replaces `leaderRest` when a member has lost its route and has asked the leader for a new flood. */
+  /**
+   * The shortest time between two floods of the leader's report, when a member has lost its route and has
+   * asked for a new flood. It applies instead of `leaderRest`.
+   */
   answerRest: 1_000,
   /** A report waits this long before it is forwarded, so that several reports can share one message. */
   relay: 100,
@@ -196,8 +199,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   // g[impl report.resend]
   /**
    * Called when a link has ended. Puts the reports that were recently forwarded over the link back into the
-   * outbox. This includes confirmed reports, because the peer may have crashed before it passed them on. That
-   * can be so even if the peer has already restarted and opened a new link.
+   * outbox. This includes reports that the peer has confirmed, because the peer may have crashed before it
+   * passed them on. A new link to the peer does not rule out a crash, because the peer may already have
+   * restarted.
    */
   resend({ linkId, fingerprint }: RelayLink, lostMs: number | null): void {
     const { known, membership } = this.facts;
@@ -271,9 +275,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
    */
   relay({ linkId, rank, leaderCount, batch, repeated }: ReportsVerified, fresh: readonly string[]): void {
     const leader = this.facts.membership?.leaderFingerprint ?? '';
-    // A node normally sets its rank only when a new report from the leader arrives. But after a restart, the
-    // node has no rank, and already has the leader's report from its disk. So a node without a rank also
-    // accepts a report that it already knows.
+    // A node normally sets its rank (hop count from the leader) only when a new report from the leader
+    // arrives. After a restart it has no rank, but the leader's report is not new, because it was loaded from
+    // the disk. So a node without a rank also takes its rank from a report that it already knows.
     const setsRank = fresh.includes(leader) || (leaderCount !== null && this.facts.rank === null);
     if (setsRank && !isLeading(this.facts)) {
       this.facts.rank = rank + 1;
@@ -304,9 +308,10 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   }
 
   /**
-   * Forwards a reminder: an old report on its way back to an author that has lost its report counter. If this
-   * node has no link to the author, it sends the reminder to all neighbours except the sender. One of them
-   * has forwarded the author's last report, and so is nearer to the author.
+   * Forwards a reminder. A reminder is an old report that travels back to its author, because the author has
+   * lost its report counter. If this node has no link to the author, it sends the reminder to all neighbours
+   * except the sender. One of those neighbours has forwarded the author's last report, and so is nearer to
+   * the author.
    */
   passReminder(author: string, from: string): void {
     const others = this.facts.links.filter(({ linkId }) => linkId !== from);
@@ -449,9 +454,10 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     let [taken, lines] = [0, 0];
     const chunks = new Set<string>();
     do {
-      // `room` is used up if the link has reached its limit of unconfirmed bytes. Here that also means that
-      // all its batches have timed out, so send an empty batch. The peer may have lost the numbers of the
-      // earlier batches, and its confirmation of the empty batch covers them all.
+      // If `room` is used up, the link has reached its limit of unconfirmed bytes. The check above ensures
+      // that all batches on the link have then timed out, so send an empty batch. The peer may have lost the
+      // numbers of the earlier batches. When it confirms the empty batch, that confirms all earlier batches
+      // too.
       const authors = room > 0 ? outbox.slice(taken, taken + reportsEntriesMax) : [];
       const entries = fillLine(authors.map((author) => this.facts.known.get(author)?.report));
       taken += entries.length;
@@ -505,9 +511,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   }
 
   /**
-   * A neighbour that has lost its route may send back reports that this node forwarded to it. This removes
-   * such reports from the unconfirmed batches. The neighbour may still confirm those batches, and that must
-   * not count as delivery of the returned reports.
+   * Removes these authors' reports from the batches that still await confirmation. A neighbour that has lost
+   * its route to the leader may send back reports that this node forwarded to it. If that neighbour later
+   * confirms the original batch, the returned reports must not count as delivered.
    */
   #takeBack(authors: readonly string[]): void {
     const back = new Set(authors);
@@ -563,9 +569,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   // g[impl report.step-back]
   /**
    * Finds a detour when no working neighbour is nearer to the leader than this node. Among the neighbours
-   * that have the leader's newest report, it picks the one with the lowest rank (hop count), and sets this
-   * node's rank one higher. All neighbours are told the new rank at once, before this node sends any of their
-   * reports back to them.
+   * that have the leader's newest report, it picks the one with the lowest rank (hop count). This node's rank
+   * becomes that neighbour's rank plus one. The node announces its new rank to all neighbours before it sends
+   * any reports back to them.
    *
    * A node does this only once for each report from the leader. While the leader is off, the neighbours raise
    * their ranks too, and each further raise would send all waiting reports back and forth again. If the
@@ -593,9 +599,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 }
 
 /**
- * Whether the leader must flood its new report immediately. It must if the recovery key has moved, or if an
- * operator has dismissed a member's data loss. If the leader then fails, its successor needs to know both
- * facts.
+ * Whether the leader must flood its new report immediately. It must in two cases: the report names a new
+ * location of the recovery key, or it lists a member's data loss that an operator has just dismissed. The
+ * next leader needs both facts, so they must spread before this leader can fail.
  */
 function isUrgent(report: Report, earlier: Report): boolean {
   const keyPlaceOf = (one: Report) => JSON.stringify(detailsOf(one).recoveryKey);

@@ -28,8 +28,8 @@ const pythonFrame = /^\s+File ".*", line \d+/;
 /** Matches the line of a Go stack frame that names the file. The line before it names the function. */
 const goFrame = /^\s*\S+\.(go|s):\d+( \+0x\w+.*)?$/;
 /**
- * Matches the marker that replaces the middle of a very long output. The lines before and after the marker
- * were cut off, and so may contain pieces of a secret.
+ * Matches the marker that replaces the middle of a very long output. The line before the marker and the line
+ * after it are truncated, so they may contain part of a secret that was not recognised and hidden.
  */
 const gap = /^\[… \d+ bytes left out …\]$/;
 const noise = [
@@ -139,8 +139,8 @@ function choose(lines: readonly Line[], bytesMax: number, linesMax: number): str
     const spared = line === error && line !== last ? utf8Bytes(`${last?.text}\n`).length : 0;
     const share = room - 1 - Math.min(spared, Math.floor(bytesMax / 4));
     const fits = utf8Bytes(line.text).length <= share;
-    // A stack frame is not cut unless it is very long, because a piece of it would no longer be recognised as
-    // a frame.
+    // Truncate a line of a stack trace only if it is very long. A truncated line would no longer be
+    // recognised as part of a stack trace.
     const mayCut = share >= pieceBytesMin && (!line.isNoise || line.text.length > judgedCharactersMax);
     if (chosen.size === linesMax || !(fits || mayCut)) break;
     const text = fits ? line.text : (line.sign >= 0 ? withoutMiddle : endOf)(line.text, share, 0.8);

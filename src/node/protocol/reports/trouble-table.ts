@@ -37,8 +37,8 @@ interface TroubleMeaning {
    */
   readonly isBeforeChange?: true;
   /**
-   * This trouble arises only after the app's last change has succeeded. So it shows that the change
-   * succeeded, unless another trouble of the app says otherwise.
+   * An app can have this trouble only after its last change has succeeded. The change therefore counts as
+   * successful, unless the app also has another trouble that shows the opposite.
    */
   readonly isAfterChange?: true;
   /** The app is not running at all yet, so it cannot show whether a trial's values work. */

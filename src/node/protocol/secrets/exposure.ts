@@ -40,7 +40,8 @@ export interface AwaitedSecret {
   readonly app: string;
   readonly name: string;
   /**
-   * A version that contains the old value that the app still runs with, or null if the app has never worked.
+   * The number of a grove version that has the secret's old value, which the app still uses. Null if the app
+   * has never worked.
    */
   readonly runsSeq: number | null;
 }
@@ -146,15 +147,16 @@ function judgeSecrets(
   // ciphertext. So earlier secrets are also looked up by ciphertext.
   const bySealed = new Map(levelSecrets(before).map((secret) => [secret.value, secret]));
   const isNext = isNextVersion(before, after);
-  // A standby can read every secret, so it matters whether one was added and removed again in payloads that
-  // this node missed. Removing a standby raises `issue`, so an unchanged `issue` rules that out.
+  // A standby can read every secret. This node may have missed payloads in which a standby was added and
+  // removed again. But removing a standby raises the payload's counter `issue`, so if `issue` is unchanged,
+  // no standby was removed.
   const hasSameLeaders = before.leader_fp === after.leader_fp && before.issue === after.issue;
   const [labelsBefore, labelsAfter] = [before, after].map(
     ({ members }) => new Map(members.map(({ fp, label }) => [fp, label])),
   );
-  // A secret that is set on a single member is normally never given to another ordinary member. It can have
-  // had other readers only if its member replaced another machine, or if the leader or the standbys have
-  // changed.
+  // Whether a secret that is set on a single member was readable only by that member, the leader and the
+  // standbys. It can have had other readers in two cases: the member replaced another machine, or the leader
+  // or the standbys have changed.
   const isOnlyOwners = ({ on = '' }: SealedValue) =>
     hasSameLeaders && labelsBefore?.has(on) === true && labelsBefore.get(on) === labelsAfter?.get(on);
   return secrets.map((secret) => {

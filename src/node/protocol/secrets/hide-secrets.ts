@@ -174,8 +174,8 @@ function anySpelling(form: string, charactersMax?: number): RegExp {
  */
 function spellingsOf(character: string): string {
   const code = character.charCodeAt(0);
-  // A command's output is decoded as one character per byte. So a character up to 0xff may be percent-escaped
-  // as that single byte, as well as in UTF-8.
+  // A command's output is decoded as one character per byte, so a character from 0x80 to 0xff may stand for a
+  // single byte. Match both the percent escape of that byte, and the escapes of the character's UTF-8 bytes.
   const encodings = [[...utf8Bytes(character)], ...(code >= 0x80 && code <= 0xff ? [[code]] : [])];
   const encoded = encodings
     .map((bytes) => bytes.map((byte) => `%${byte.toString(16).padStart(2, '0')}`).join(''))

@@ -19,14 +19,13 @@ export interface OpenedSecret extends Pick<Secret, 'name' | 'kind' | 'value'> {
 
 export const keyCache = {
   /**
-   * The decrypted secrets. Each is stored under this node's own `WrappedKey` from the secret's list of
-   * readers, because that object stays the same when other readers are added or removed.
+   * The decrypted secrets. The cache key is this node's own entry (`WrappedKey`) in the secret's list of
+   * readers. That entry stays the same object when other readers are added or removed.
    */
   opened: new WeakMap<WrappedKey, OpenedSecret>(),
   /**
-   * The unwrapped grove key, stored under the payload's entry for the grove key. With this cache, unwrapping
-   * the same key twice gives the same object. That matters because the `wrapped` cache looks keys up by
-   * object identity.
+   * Maps a payload's entry for the grove key to the unwrapped key. With this cache, unwrapping the same key
+   * twice gives the same object. That matters because the `wrapped` cache looks keys up by object identity.
    */
   groveKeys: new WeakMap<SecretEntry, Uint8Array>(),
   /**
@@ -35,13 +34,14 @@ export const keyCache = {
    */
   wrapped: new WeakMap<Uint8Array, Map<string, WrappedKey>>(),
   /**
-   * Maps a secret to its copy with an updated list of readers. The draft reuses that copy, so that the cached
-   * results of serialising, measuring and validating it still apply.
+   * Maps a secret to a copy that was prepared in advance, and that has an updated list of readers. The draft
+   * uses this very object, because the results of serialising, measuring and validating it are already
+   * cached.
    */
   renewed: new WeakMap<SealedValue, SealedValue>(),
   /**
-   * New keys that were generated in advance for the next payload, stored under the current payload. Changes
-   * that are being prepared at the same time share these keys.
+   * Maps the current payload to the new encryption keys that were generated in advance for the next payload.
+   * Changes that are being prepared at the same time share these keys.
    */
   reserved: new WeakMap<Payload, Map<string, Uint8Array>>(),
   /**
@@ -61,9 +61,9 @@ export function reserveOf(current: Payload): Map<string, Uint8Array> | undefined
 }
 
 /**
- * Creates the store of keys that are generated in advance for the payload after `current`. If the preparation
- * of the change began on top of an `earlier` payload, the keys that were generated then are copied into the
- * new store.
+ * Creates the cache for the encryption keys that are generated in advance for the payload after `current`.
+ * The change may have been prepared on another payload, `earlier`, for example because a new version was
+ * published in the meantime. The keys that were generated for `earlier` are then copied into the new cache.
  */
 export function openReserve(current: Payload, earlier: Payload | null): void {
   const reserved = reserveOf(current) ?? new Map<string, Uint8Array>();

@@ -51,8 +51,8 @@ export function gainedReaders(before: Payload, after: Payload): readonly GainedR
   const earlier = allSecrets(before);
   if (earlier.length === 0) return [];
   const hadLed = leaderAndStandbys(before);
-  // A new leader is left out of the possible new readers, because a member that takes over with the recovery
-  // key gains no keys by doing so. New standbys do count.
+  // A new standby counts as a new reader of secrets, but a new leader does not. A member that takes over with
+  // the recovery key gets no keys to secrets by doing so.
   const leads = leaderAndStandbys(after).filter((fp) => fp !== after.leader_fp);
   const candidates = leads.every((fp) => hadLed.includes(fp))
     ? withoutSettled(before, after)
@@ -98,8 +98,8 @@ const unsettledAmong = memoized((members: Payload['members']) =>
 
 // g[impl secret.left-group]
 /**
- * Finds the members that are still in the grove but have lost access to an unchanged secret whose key they
- * had.
+ * Finds the members that have lost access to a secret, but are still in the grove. Only secrets with an
+ * unchanged value count, and only members that had the secret's key.
  */
 export function lostReaders(before: Payload, after: Payload): readonly ReaderChange[] {
   const unsettled = withoutSettled(before, after).filter((secret) => secret.for !== undefined);
@@ -291,9 +291,9 @@ export function isForAll(payload: Payload, secret: SealedValue): boolean {
  * A secret may have moved to another level, for example to the machine that replaced a member. Its earlier
  * value is then recognised by the ciphertext.
  *
- * Earlier values on trial count only if the secret itself comes from a trial, in which case its `seq` is the
- * trial's id. So the readers of a trial are not automatically allowed to read a value that is set outside the
- * trial, or while aborting it.
+ * A value on trial counts as an earlier value only for a secret that itself comes from a trial. Such a secret
+ * has the trial's id as its `seq`. So reading a value during a trial does not entitle a member to a value
+ * that is set outside the trial. The same holds for a value that is set by the change that aborts the trial.
  */
 function earlierValuesAmong(
   earlier: readonly SealedValue[],
