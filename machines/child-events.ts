@@ -37,7 +37,7 @@ export interface ChildStart {
   readonly membership: Membership | null;
 }
 
-// Daemon → supervisor.
+// The daemon sends the following events to the supervisor.
 /**
  * Adds child actors to the supervisor, or replaces those with the same names. A null value removes the child.
  */
@@ -46,7 +46,7 @@ export type ChildrenSet = {
   readonly children: { readonly [name: string]: ChildTerms | null };
 };
 
-// Operator → supervisor → child.
+// An operator's request reaches a child in the following events. The supervisor passes it on.
 /**
  * Asks the supervisor to pass `event` to the child named `child`, which answers with `child.settled`. If the
  * child has not started yet or fails, the supervisor refuses the request on its behalf.
@@ -64,7 +64,7 @@ export type ChildRequest = {
   readonly words: { readonly waits: string; readonly lost: string };
 };
 
-// Supervisor → children, who also receive `PublishRefused`.
+// The supervisor sends the following events to its children. The children also receive `PublishRefused`.
 /**
  * This node is the leader and has stored a new version. The supervisor tells the children from other layers
  * before it tells its own actors.
@@ -86,7 +86,7 @@ type ValuesChanged = {
 };
 export type ChildNews = VersionTaken | ValuesChanged | PublishRefused;
 
-// Child → supervisor. A child may also send `Publish` and `RequestWithdraw`.
+// A child sends the following events to the supervisor. It may also send `Publish` and `RequestWithdraw`.
 /** The answer to a `child.request`. */
 export type ChildSettled = { readonly type: 'child.settled' } & Omit<RequestSettled, 'type'>;
 /**

@@ -51,7 +51,7 @@ export interface ReportsInput {
   readonly known: RelayState['known'];
 }
 
-// Wire → reports.
+// A link's wire actor sends the following events to the reports actor.
 /** A link has delivered reports, which are not verified yet. */
 export type ReportsHeard = {
   readonly type: 'reports.heard';

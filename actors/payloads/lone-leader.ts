@@ -45,12 +45,12 @@ export const copyNote = declareNote<{ readonly seq: number; readonly isOutdated?
 
 // g[impl leader.copied]
 /**
- * If this node's database is a copy, a peer may send a later version that is signed with this node's own key.
- * That shows that the original node has kept publishing, so this marks the copy as outdated.
+ * Marks a copied database as outdated when a peer sends a later version that is signed with this node's own
+ * key. Such a version shows that the original node has kept publishing. The original may also have revoked an
+ * operator's key or a token, which the copy would still accept.
  *
- * A node that has rebuilt its database from its recovery file also gets its own versions back from peers. But
- * it is not marked, because unlike a copy it cannot have missed that an operator's key or a token was
- * revoked.
+ * A node that has rebuilt its database from its recovery file also gets its own versions back from peers. It
+ * is not marked, because no second node has run in its place.
  */
 export function outdatedCopyNotes(
   { store, signer }: Pick<GrovePorts, 'store' | 'signer'>,

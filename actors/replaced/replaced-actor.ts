@@ -344,8 +344,8 @@ class ClaimRelay {
 
   #beginRound(claim: Claim): void {
     Object.assign(claim, { roundAtMs: this.#nowMs, tellers: [], wanters: [] });
-    // If this is the node's own claim, postpone its next retry. The claim is on its way to the leader right
-    // now, sent either by this node or by another member that held the same payload.
+    // Several members may have lost the same payload, and their claims about it count as one. If this node is
+    // one of them, postpone its next retry, because the claim is on its way to the leader right now.
     if (claim.dueMs !== null) claim.dueMs = this.#nowMs + claim.retryMs;
   }
 

@@ -17,7 +17,7 @@ export interface AddressFailure {
   readonly isOwnAddress?: true;
 }
 
-// Supervisor and links → dial loop.
+// The supervisor and the links actor send the following events to the dial loop.
 /**
  * The members of the newest payload. `leads` is true if this node is the leader, and `rows` has the known
  * addresses of new members.
@@ -114,25 +114,25 @@ export type ToDialLoop =
   | RevocationSuspected
   | BookFlush;
 
-// Reports → dial loop.
+// The reports actor sends the following event to the dial loop.
 /** A new report from the leader has arrived, which proves that this node has a path to the leader. */
 export type LeaderHeard = { readonly type: 'leader.heard' };
 
-// Fetch → dial loop.
+// The actor that fetches files sends the following event to the dial loop.
 /**
  * A download of files is stuck, and asks for a link to another member. It is sent when no linked peer
  * delivers the files, and at least one peer has timed out or does not support file transfers.
  */
 export type FetchStranded = { readonly type: 'fetch.stranded' };
 
-// Probe → dial loop.
+// The probes actor sends the following event to the dial loop.
 /**
  * The result of a probe, which tests whether a member can be dialled at this address. A probe opens a new
  * connection from a new source port.
  */
 export type AddressProbed = { readonly type: 'address.probed'; readonly isReached: boolean } & PeerTarget;
 
-// The actor that asks an old address for the current payload → dial loop.
+// The dial loop gets the following event from the actor that asks an old address for the current payload.
 /**
  * This node has connected to an old address to ask for the current payload (an introduction), and that
  * request has ended. The event has the fingerprint of the node that answered, if any, and the number of bytes
@@ -145,7 +145,8 @@ export type IntroductionEnded = {
   readonly bytes: number;
 };
 
-// Dial loop → links; `book.save` goes to the supervisor.
+// The dial loop sends the following events to the links actor, except `book.save`, which goes to the
+// supervisor.
 /**
  * A dial has completed its handshake, and the dial loop hands the new link to the links actor. That actor
  * answers with `link.up` if the peer accepts the link. It always sends one `link.down` when the link ends,
@@ -174,7 +175,7 @@ export type PeersChanged = {
 export type MembersSought = { readonly type: 'members.sought' };
 export type FromDialLoop = MembersSought | LinkDialled | LinkRetire | BookSave | PeersChanged;
 
-// The actor that dials one address → its dial attempt.
+// The actor that dials one address sends the following events to its parent, the dial attempt.
 /**
  * The handshake with this address is done, and the peer has the expected fingerprint. The new link belongs to
  * whichever actor receives the dial attempt's output.

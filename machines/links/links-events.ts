@@ -9,7 +9,7 @@ import type { LinkMemory, LinkStep, NodeFacts } from './links-context.ts';
 export const subscribers = ['endpoint', 'tree', 'reports', 'enrolments', 'dialLoop', 'publisher'] as const;
 export type Subscriber = (typeof subscribers)[number];
 
-// Supervisor → links.
+// The supervisor sends the following events to the links actor.
 /**
  * The node's place in its grove has changed, for example through a join, a new payload or the node's removal.
  * `membersRemoved` is present when a payload has changed the list of members.
@@ -35,7 +35,7 @@ type LinksInherit = { readonly type: 'links.inherit' };
 type LinksClose = { readonly type: 'links.close' };
 export type SupervisorToLinks = NodeChanged | LinksSubscribe | LinksInherit | LinksClose;
 
-// Links → supervisor.
+// The links actor sends the following events to the supervisor.
 /**
  * Sent after a step of the links actor. It has the changes to that actor's context, so that the supervisor
  * can update its copy, and the events that the supervisor should emit for operators.

@@ -181,9 +181,9 @@ export function branchedFrom(current: Succession, next: Succession): VersionId |
     return term.after ?? null;
   }
   if (isAcrossRecovery(current, next)) return null;
-  // `next` has no new leader, so it branches off only if its leader has withdrawn grants, which raises
-  // `issue`. Normally, compare with the `issue` of `current`. But if `current` shows a successor of that
-  // leader, compare with the `issue` of the grant that the successor used.
+  // Both payloads have the same chain of leaders, so `next` begins a branch only if its leader has withdrawn
+  // grants. Each withdrawal increases the counter `issue`, so compare the two counters. If a successor has
+  // already taken over in `current`, the counter to compare with is the one in the successor's grant.
   const { issue = 1 } = (ours[next.terms?.length ?? 1] as NextTerm | undefined) ?? current;
   return (next.issue ?? 1) > issue ? (next.after ?? null) : null;
 }

@@ -238,8 +238,9 @@ function placesGoingBack({ change, isOwn, before }: RecordStep): readonly Place[
       .flatMap(({ name, members }) => members.map((fp) => seatOf(fp, name)));
     return [...set, ...secrets, ...unset, ...moved, ...dropped];
   }
-  // When the leader aborts a trial automatically, the trial's values are not recorded as undone. The failure
-  // may be temporary, and if the values are published again, a new trial will test them.
+  // When an operator aborts a trial, its values are recorded as taken back, so that the next `apply` of a
+  // file does not publish them again unnoticed. An automatic abort is not recorded. Its cause may be
+  // temporary, and a new trial will test the values if they are published again.
   if (change.kind !== 'trial' || change.step !== 'abort' || isOwn) return [];
   const { set = [], unset = [] } = trialsOf(before).find(({ id }) => id === change.id) ?? {};
   return [...set, ...unset];

@@ -69,9 +69,9 @@ export interface RelayLink {
    */
   readonly isSilent: boolean;
   /**
-   * A node that has no route asks the leader to flood a new report. When it sends that request over this
-   * link, it stores here the serial number (`count`) of the leader's current report. That way it does not ask
-   * again until the leader has reported.
+   * Nodes learn their route to the leader from a report that the leader floods to all members. A node without
+   * a route asks for a new flood. This is the serial number (`count`) that the leader's report had when the
+   * node last asked over this link. The node does not ask again until that number has changed.
    */
   readonly askedCount?: number;
 }

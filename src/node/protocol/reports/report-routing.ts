@@ -454,10 +454,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     let [taken, lines] = [0, 0];
     const chunks = new Set<string>();
     do {
-      // If `room` is used up, the link has reached its limit of unconfirmed bytes. The check above ensures
-      // that all batches on the link have then timed out, so send an empty batch. The peer may have lost the
-      // numbers of the earlier batches. When it confirms the empty batch, that confirms all earlier batches
-      // too.
+      // Without `room`, the link has reached its limit of unconfirmed bytes, and all of its batches have
+      // timed out. The peer may have forgotten which batches it has to confirm. Confirmations are cumulative,
+      // so send an empty batch: when the peer confirms it, that confirms all earlier ones too.
       const authors = room > 0 ? outbox.slice(taken, taken + reportsEntriesMax) : [];
       const entries = fillLine(authors.map((author) => this.facts.known.get(author)?.report));
       taken += entries.length;
