@@ -73,10 +73,11 @@ export const roundsBetweenSearches = 10;
 export const roundsUntilCutOff = 30;
 
 /**
- * Unanswered dials are rate-limited by an allowance, which works like a token bucket. The allowance grows by
- * one dial each time that this many rounds of dialling have passed. An unanswered dial costs up to 15 KB, so
- * the traffic averages 0.18 MB a day. The rate is kept this low because a node can use more on a single day,
- * by spending a saved-up allowance or by overdrawing it.
+ * A token bucket limits how many dials may go unanswered. The bucket gains one token each time that this many
+ * rounds of dialling have passed, and each unanswered dial uses one token.
+ *
+ * An unanswered dial costs up to 15 KB, so the traffic averages 0.18 MB a day. The average is kept this low
+ * because a single day can cost more: a node can save up tokens, and can also overdraw the bucket.
  */
 export const roundsPerFailedDial = 240;
 export const failedDialsSavedMax = 5;

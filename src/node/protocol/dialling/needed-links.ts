@@ -58,8 +58,8 @@ export function spareLinks(view: LinksView): readonly string[] {
  * Returns the peers whose links count when the node decides whether it has enough links.
  *
  * An inbound link does not count if the peer depends on it, for example because the peer has too few links.
- * New links are an exception, and always count until the next round of dialling. That is because a peer that
- * has just started has too few links, so for a short time it seems to depend on every link that it has.
+ * But every peer has too few links just after it starts, and so seems to depend on all of them. A new link
+ * therefore always counts until the next round of dialling.
  */
 export function countedLinks(view: LinksView): readonly string[] {
   return Object.keys(view.linked).filter((fingerprint) => {

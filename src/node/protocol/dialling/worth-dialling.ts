@@ -74,9 +74,9 @@ export function worthDialling(view: ReachView, isTrade: boolean): (row: BookRow)
     if (failedDialsLeft > 0 || (alone && !metered)) return true;
     if ((alone || (!metered && isSearching(view))) && mayAnswer(row)) return true;
     if (isTrade) return false;
-    // The leader always keeps dialling the members that it has reached before, because they may be unable to
-    // dial the leader. Other members dial more often when the leader's reports stop arriving, which is the
-    // only sign of a partition. The leader never gets that sign, so it cannot wait for it.
+    // An ordinary member notices a partition because the leader's reports stop arriving, and then dials more
+    // often. The leader has no such signal, and the members on the other side may be unable to dial it. So
+    // the leader keeps dialling every member that it has reached before.
     if (leads && !metered && hasReach(row, 'dialled')) return true;
     if (hasAnswered(row) && (row.failures === 0 || row.isFresh)) return true;
     return row.isFresh && failedDialsLeft > -failedDialsAdvanceMax;

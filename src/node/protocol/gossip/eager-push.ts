@@ -136,9 +136,9 @@ function baseFor({ readsPatches, theirs, sent }: TreeLink, version: VersionId): 
 }
 
 /**
- * Whether the peer gets its payloads over this link. The link has to be eager. While payloads are long, the
- * link must also have been grafted or have carried a payload before, because otherwise long payloads are only
- * announced over it.
+ * Whether the peer gets its payloads from this node over this link. For short payloads, it is enough that the
+ * link is eager. Long payloads are at first only announced, even over an eager link. They are sent directly
+ * once the peer has grafted the link, or once the link has carried a payload.
  */
 export function feedsPeer(turn: Turn, { theyWant, grafted, sent }: TreeLink): boolean {
   return theyWant === 'version' && (!hasLongPayloads(turn.state) || grafted || sent !== null);
@@ -155,9 +155,10 @@ function isFirstToHave({ claim, links }: TreeState): boolean {
 
 // g[impl leader.recovery]
 /**
- * Whether this node is the leader, and a member is returning a payload that the leader once published and has
- * since lost. The leader does not forward such a payload at once. It stores the payload first, and sends it
- * on with the next round of announcements.
+ * Whether this node is the leader, and is getting one of its own payloads back from a member. That happens
+ * when the leader has lost the payload, for example because it was restored from a backup. The leader does
+ * not forward such a payload at once. It stores the payload first, and sends it on with the next round of
+ * announcements.
  */
 function isTakenBack({ claim, fingerprint }: TreeState, event: PayloadVerified): boolean {
   if (claim?.role !== 'leader' || event.fingerprint === fingerprint) return false;

@@ -92,9 +92,10 @@ export function routeViewOf(relay: RelayState, holdings?: Holdings): RouteView {
   const hop = nextHopOf(relay, holdings);
   const informed = new Set(informedLinks(relay));
   const handed = relay.routing.handed.filter(({ age }) => age !== 'late');
-  // Count only the reports that currently pass through this node. A member keeps every report that it once
-  // relayed, even if the author has since chosen another route. To leave those out, a member ignores reports
-  // that name an older version than its own report does.
+  // Count only the members whose reports currently pass through this node. This node keeps the last report
+  // that it relayed for each member, even after that member has switched to another route. Such a report
+  // falls behind as new versions are published. So skip the reports that name an older version than this
+  // node's own report.
   const seqMin = isLeading(relay) ? 0 : (relay.known.get(relay.fingerprint)?.report.seq ?? 0);
   const passing = relay.known.filter((author, { report }) => author !== leader && report.seq >= seqMin);
   return {

@@ -20,8 +20,11 @@ export const fullRoundsAfter = { repair: 2, relink: 12 };
 
 /**
  * During a burst of payloads, a round of announcements covers at most this many links, unless the tree has
- * just been repaired. With a lower limit, members that got their payloads through a crashed node would wait
- * more than log2(n) + 2 network latencies for a payload, in a grove of n members.
+ * just been repaired.
+ *
+ * When a node crashes, the members behind it depend on announcements to find another source. In a grove of n
+ * members, they should get the payload within log2(n) + 2 network latencies. A lower limit would make them
+ * wait longer.
  */
 const steadyLinksMax = 4;
 
@@ -211,9 +214,9 @@ export function sayHello(turn: Turn, linkId: string): void {
 
 // g[impl gossip.one-copy]
 /**
- * Whether sending this peer a hello that asks for an eager link would fetch a second copy of a long payload.
- * A peer that has a newer payload takes such a hello as a request for it. So the result is true if this node
- * has already requested the payload from another peer.
+ * Whether a hello to this peer could cause a long payload to be downloaded twice. Suppose that peers A and B
+ * have both announced the payload, and that this node has requested it from A. If it now sent B a hello that
+ * asks for an eager link, B would take that as a request, and send the payload too.
  */
 function wouldSendCopy(turn: Turn, link: TreeLink): boolean {
   const asked = turn.state.search?.asked?.linkId;

@@ -101,9 +101,11 @@ function noteHello(turn: Turn, linkId: string, hello: HelloMessage): TreeLink | 
   const link = turn.link(linkId);
   if (link === undefined) return null;
   const claimed = versionFrom(hello.line, hello.our_seq, hello.our_payload_hash);
-  // Decide whether a hello that asks for an eager link counts as a graft. It does in two cases. If the link
-  // was lazy until now, the peer is requesting a payload that was announced to it. If the hello names the
-  // same version as the peer's previous hello, the peer has lost the link that brought its payloads.
+  // A peer may ask for an eager link in any hello. That counts as a graft, an explicit request for payloads,
+  // in only two cases:
+  // - The link was lazy until now. The peer is then requesting a payload that was announced to it.
+  // - The peer repeats its hello with the same version. It does that when it has lost the link that brought
+  //   its payloads.
   const isGraft = link.theyWant === 'hello' || (link.boot !== null && link.claimedSeq === claimed.seq);
   const noted = turn.edit(link);
   noted.boot = hello.nonce;

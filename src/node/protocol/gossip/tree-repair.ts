@@ -121,9 +121,9 @@ export function prune(turn: Turn, linkId: string, seq: number): void {
   const link = turn.link(linkId);
   if (link === undefined) return;
   const twins = links.filter(({ fingerprint }) => fingerprint === link.fingerprint);
-  // The peer evidently has this payload. Record that on every link to the peer's process, because this link
-  // may be a duplicate that closes soon. No hello would bring the news over the remaining link, because two
-  // nodes that have sent each other a payload do not announce it as well.
+  // The peer has sent this payload, so it has it. There may be two links to the peer's process, and this one
+  // may close soon, so record the fact on both. Otherwise this node would not learn it over the remaining
+  // link, because a peer does not announce a payload that it has already sent.
   if (seq === newest.version.seq)
     for (const twin of twins) if (twin.boot === link.boot) turn.noteHeld(twin.linkId, newest.version);
   // Never prune the link over which the next payload is expected. Do not prune while there are two links to

@@ -180,9 +180,11 @@ function nameRecoveryKey(current: Payload, key: string, signer: TermsSigner): Su
 }
 
 /**
- * Adds the recovery key to the payload, and replaces all grants with new ones. The old grants must end
- * because a standby that has missed this payload could take over with one. Members that know the recovery key
- * would refuse that standby's payloads, and yet those payloads would rank as the newest.
+ * Adds the recovery key to the payload, and replaces all grants with new ones.
+ *
+ * Suppose that the old grants stayed valid. A standby that missed this payload could take over, and its
+ * payloads would rank as the newest. But they would lack the recovery key, so every member that knows the key
+ * would refuse them.
  */
 function withRecoveryKey(current: Payload, key: string, signer: TermsSigner): Succession {
   return { ...reissued(current, current.standby ?? [], signer), recovery_key: key };
@@ -252,9 +254,9 @@ function takeBackHandOver(current: Payload, signer: TermsSigner, now: number): S
   const [first] = current.standby ?? [];
   if (current.now !== true || first === undefined) return { ok: true, value: null };
   const until = (parseTimestamp(current.created_at) ?? 0) + handOverMs;
-  // A hand-over can be withdrawn only after `handOverMs`. But a hand-over that is dated in the future shows
-  // that the clock has been set back. It can be withdrawn at once, so that the wait never exceeds
-  // `handOverMs`.
+  // The leader must give its successor `handOverMs` to take over, before it may cancel the hand-over. If the
+  // hand-over is dated in the future, the clock has been set back, and the wait could be much longer. In that
+  // case allow the cancellation at once.
   if (now < until && now >= until - handOverMs) {
     return refuse(
       'operation_in_progress',

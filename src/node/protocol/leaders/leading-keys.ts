@@ -1,8 +1,12 @@
 /**
- * Finds the keys that could take over the grove without a grant from its present leader. When payloads are
- * ordered, an earlier leader's decisions take precedence. So a former leader can take the grove back. A
- * standby of a former leader can too, if its grant ranks above the grant that was used. Only a recovery ends
- * these rights.
+ * Finds the keys that could take over the grove without a grant from its present leader.
+ *
+ * When two chains of leaders compete, the decision of the earlier leader wins. Suppose that A granted B and C
+ * the right to take over, and that C now leads. Two other keys can still take the grove from C:
+ * - A can, by withdrawing the grant that it gave C.
+ * - B can, if its grant has priority over C's.
+ *
+ * Only a recovery ends these rights.
  */
 import { assert } from '../assert.ts';
 import { fingerprintOfKey } from '../crypto/keys.ts';
@@ -49,8 +53,9 @@ export function leadingRights(
   const termChain = termChainOf(payload);
   const rights = new Map<string, LeadingRight>();
   for (const grant of earlier) {
-    // A grant wins if a takeover with it would produce a term chain that ranks above the present one. That
-    // chain must also be valid, which it is not if it would exceed the maximum number of leaders.
+    // A standby of an earlier leader could still take over with its old grant. Members would follow it if the
+    // resulting term chain ranks above the present one. They would refuse a chain with too many leaders, and
+    // such a chain does not parse.
     const wins =
       parseTermChain(grant.termChain) !== null && compareTermChains(grant.termChain, termChain) > 0;
     if (wins) rights.set(grant.fingerprint, 'earlier-grant');

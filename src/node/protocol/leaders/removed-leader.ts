@@ -14,9 +14,9 @@ export interface RecoveryKeyOrigin {
    */
   readonly leaders: readonly string[];
   /**
-   * The fingerprint of the first leader in the chain of terms, if that leader may have made the recovery key,
-   * and otherwise null. It is singled out because, unlike later leaders, it did not take the grove from
-   * anybody.
+   * The fingerprint of the first leader in the chain of terms, if that leader may have made the recovery key.
+   * Otherwise null. The first leader is trusted more than the later ones, because a later leader may be a
+   * thief who took the grove over.
    */
   readonly first: string | null;
 }
@@ -26,9 +26,12 @@ export interface RemovedLeader {
   readonly label: string | null;
   readonly removedAtSeq: number;
   /**
-   * True if the removed member that now leads may have the recovery key. That is assumed if the member may
-   * have made the key, or if the grove had no recovery key when the member took over. The member could then
-   * carry out a recovery itself, so a later recovery does not end the alarm.
+   * True if the removed member that now leads may have a copy of the recovery key. Normally a recovery ends
+   * the alarm about that member, because only the operator has the key. If this flag is true, the alarm
+   * stays, because the member could have carried out the recovery itself.
+   *
+   * The flag is set if the member may have made the key, or if the grove had no recovery key when the member
+   * took over.
    */
   readonly mayHaveRecoveryKey: boolean;
   /**
@@ -78,9 +81,12 @@ export function removedLeaderAfter(
     const removedAtSeq = memory.removedAtSeq(fingerprint);
     if (removedAtSeq === undefined) continue;
     const origin = memory.keyOrigin();
-    // Decide whether the recovery key is assumed to be with the operator, although this removed member may
-    // have made it. That is assumed only if the member was the grove's first leader. If the member has just
-    // used the key to lead again, there is a further condition: a standby must have taken the grove from it.
+    // This removed member may have made the recovery key while it was the leader, and may have kept a copy.
+    // The grove's first leader gets the benefit of the doubt: the key is assumed to be with the operator.
+    //
+    // If that first leader has just come back through a recovery, it is trusted only if it had lost the grove
+    // in a takeover. The operator may then be restoring it after a theft. If it had handed the grove over, it
+    // is not trusted.
     const isOperators = origin?.first === fingerprint && (!isRecovery || wasTakenFrom(fingerprint, current));
     const mayHaveRecoveryKey = origin === null || (origin.leaders.includes(fingerprint) && !isOperators);
     const label = next.members.find(({ fp }) => fp === fingerprint)?.label ?? null;
@@ -108,10 +114,11 @@ function hasEnded(
 }
 
 /**
- * Returns the leaders in the chain of `next` whose power does not derive from the leader of `current`. Only
- * they can cause the alarm that a removed member leads. A successor that the leader of `current` has chosen,
- * directly or through later grants, causes none, because its key may have been invited again after its
- * removal.
+ * Returns the leaders in the chain of `next` that got the grove without the consent of the leader of
+ * `current`. Only these leaders can raise the alarm that a removed member leads.
+ *
+ * For example, A leads in `current`, and then B takes over with a grant from A. B is not returned, and
+ * neither are B's own successors. Even if B was once removed, it may have been invited again since.
  */
 function usurpers(current: Payload, next: Payload): readonly string[] {
   const shared = sharedTerms(current, next);

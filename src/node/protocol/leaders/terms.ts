@@ -181,9 +181,10 @@ export function branchedFrom(current: Succession, next: Succession): VersionId |
     return term.after ?? null;
   }
   if (isAcrossRecovery(current, next)) return null;
-  // Both payloads have the same chain of leaders, so `next` begins a branch only if its leader has withdrawn
-  // grants. Each withdrawal increases the counter `issue`, so compare the two counters. If a successor has
-  // already taken over in `current`, the counter to compare with is the one in the successor's grant.
+  // Every leader in the chain of `next` is also in the chain of `current`. So `next` can branch off in only
+  // one way: its leader has withdrawn the grants of its standbys. The counter `issue` goes up with each
+  // withdrawal, so check whether `next` has a higher count than `current` shows for that leader. If a
+  // successor has already taken over in `current`, that count is in the successor's term.
   const { issue = 1 } = (ours[next.terms?.length ?? 1] as NextTerm | undefined) ?? current;
   return (next.issue ?? 1) > issue ? (next.after ?? null) : null;
 }

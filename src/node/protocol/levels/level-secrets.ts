@@ -132,9 +132,10 @@ const withOtherReaders = memoized((payload: Payload) => {
 });
 
 /**
- * Caches the check that a single member's secret has a wrapped key for each of its readers. The cached value
- * lists the leader and the standbys at the time of the check. While no trial is running, the secret's readers
- * change only if that list changes. So the check can be skipped while the list is the same.
+ * Remembers which secrets of single members were found to have a wrapped key for each reader, so that the
+ * check need not be repeated. The readers of such a secret are its member, the leader and the standbys. So
+ * the map stores the leader and the standbys at the time of the check, and the check is skipped while they
+ * stay the same. The cache is not used during a trial.
  */
 const servedUnder = new WeakMap<SealedValue, string>();
 

@@ -125,8 +125,9 @@ export function recordAfter(record: FileRecord, step: RecordStep): FileRecord {
     joined: joinedAfter(known.joined, step),
     tabled: tabledAfter(known.tabled, step),
   };
-  // When the leader changes, raise the record's `seq` even if its entries are the same. Records are compared
-  // by `seq`, so this one then wins over any record that an earlier leader has stored.
+  // A new leader gives the record a new `seq`, even if no entry has changed. A former leader may have stored
+  // a different record. When two records are compared, the higher `seq` wins, and that should be the new
+  // leader's record.
   const isInherited = before.leader_fp !== after.leader_fp && record.seq > 0;
   return hasSameEntries(record, next) && !isAhead && !isInherited ? record : { ...next, seq: after.seq };
 }
@@ -212,9 +213,10 @@ function takenBackAfter(known: readonly TakenBack[], step: RecordStep): readonly
       return { ...one, ...(member === undefined ? { on: successor } : seatOf(successor, level)) };
     })
     .filter((one) => !isBack(one));
-  // The record stores an undone plain value as a digest. Drop that digest if the param has since become a
-  // secret. A password may have been published as plain text by mistake, and any member could test guesses
-  // against its digest.
+  // The record remembers each undone plain value by its digest, and a copy of the record goes to all members.
+  // Suppose that an operator published a password as plain text by mistake, undid that, and then set it as a
+  // secret. Any member could guess the password by testing against the digest. So drop the digests of params
+  // that are now secrets.
   const secrets = new Set([
     ...allSecretNames(after),
     ...trialsOf(after).flatMap(({ set }) => set.filter(isSealed).map(({ name }) => name)),
@@ -238,9 +240,11 @@ function placesGoingBack({ change, isOwn, before }: RecordStep): readonly Place[
       .flatMap(({ name, members }) => members.map((fp) => seatOf(fp, name)));
     return [...set, ...secrets, ...unset, ...moved, ...dropped];
   }
-  // When an operator aborts a trial, its values are recorded as taken back, so that the next `apply` of a
-  // file does not publish them again unnoticed. An automatic abort is not recorded. Its cause may be
-  // temporary, and a new trial will test the values if they are published again.
+  // When an operator aborts a trial, the params file may still contain the trial's values. Record them as
+  // undone, so that the next `apply` does not publish them again unnoticed.
+  //
+  // If the leader aborted the trial automatically, record nothing. The cause may have been temporary, and a
+  // new trial will test the values if they are published again.
   if (change.kind !== 'trial' || change.step !== 'abort' || isOwn) return [];
   const { set = [], unset = [] } = trialsOf(before).find(({ id }) => id === change.id) ?? {};
   return [...set, ...unset];

@@ -113,8 +113,9 @@ export function judgeCandidate(holding: Holding, message: VersionMessage): Candi
   const succession = read.value;
   const candidate = versionOf(succession, seq, '');
   const isFirst = holding.version.seq === 0;
-  // If the recovery key has appointed a leader, this node no longer trusts the leaders from before that
-  // recovery. Treat an older payload as stale right away, without checking who signed it.
+  // After a recovery, this node no longer trusts the earlier leaders. A peer that is behind may still send
+  // one of their payloads. Treat an older payload as stale here, before the check below can refuse it for
+  // having the wrong leader.
   // g[impl terms.recovery]
   const isEnded = !isFirst && pinsOfHolding(holding).founder === null && isLater(holding.version, candidate);
   if (isEnded) return { kind: 'stale', seq };
@@ -156,9 +157,9 @@ function strangerProblem(holding: Holding, { terms }: Succession, leader: Json |
     return leader === expected ? null : 'the version names another leader than this node has';
   }
   const [first] = terms;
-  // If the payload's chain of leaders began with a recovery, this node must know the recovery key to accept
-  // it. A node that joins by address is exempt, because it cannot know that key yet. For a joining node, the
-  // code below checks instead that the chain includes the leader that the operator named.
+  // A chain of leaders that begins with a recovery can be verified only with the recovery key, so this node
+  // must know that key. There is one exception: a node that is joining by address cannot know the key yet.
+  // Such a node trusts the leader that its operator named, and accepts any chain that includes this leader.
   if (first.recovery !== undefined && (recoveryKey !== null || !isJoining))
     return recoveryKey === null ? 'the leader began with a recovery key that this node does not know' : null;
   const leaders = terms.map(({ leader_key }) => fingerprintOfKey(leader_key));

@@ -31,12 +31,13 @@ import { isName, labelProblem } from './names.ts';
 export const retriesMax = 64;
 
 /**
- * Requests to retry, restart or resume are nested in the payload's field `after`, which normally names a
- * version. If the payload has no `after` of its own, this dummy version is used to hold the requests.
+ * A placeholder for the payload's field `after`. That field normally names the version that was in force when
+ * the leader last withdrew the grants of its standbys. Requests to retry, restart or resume are nested in the
+ * same field, so a payload with requests needs an `after` even if it has no version to name.
  *
- * The dummy is harmless. A payload lacks a real `after` only while its leader has withdrawn no standby's
- * grant. In that case `after.seq` serves only as an upper bound for a version number, and the dummy has the
- * highest possible `seq`.
+ * The placeholder is harmless. It is used only while the leader has never withdrawn a grant. During that time
+ * `after.seq` is read only as an upper bound for a version number, and the placeholder has the highest
+ * possible `seq`.
  */
 const noBase: VersionId = { hash: '0'.repeat(64), seq: integerMax };
 /**

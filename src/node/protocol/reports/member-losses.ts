@@ -98,18 +98,18 @@ export function lossesOf(
   }
   if (own === null) return losses;
   for (const link of own.lost) {
-    // This node has lost the member. If the member also reports this node as lost, then only the link between
-    // them broke, and the member is still running.
+    // This node has lost its link to the member. If the member's report says that it has lost this node too,
+    // then only the link broke, and the member is still running.
     //
-    // That conclusion needs a report that another node relayed. A report that came directly over the link was
-    // sent before the link broke, so it must describe an earlier loss. Reports loaded from the disk have no
-    // `isRelayed`, and count as relayed.
+    // This holds only if another node relayed the report. A report that came over the link itself was sent
+    // before the link broke, so it must be about an earlier outage. Reports that were loaded from the disk
+    // are treated as relayed.
     const isMutual = known.get(link.fp)?.isRelayed !== false && hasLostToo(link, own.fingerprint);
     if (isHeardAfter(link) || isMutual) continue;
     const others = losses.get(link.fp);
-    // Other nodes may have lost the same member. Normally use the time at which this node lost it, because
-    // that time is exact. But if the other nodes lost the member much later, then the member kept running
-    // after its link to this node ended. In that case use the other nodes' time.
+    // This node and other nodes may all have lost the member. Normally use this node's own time of the loss,
+    // because it is exact. But suppose that this node lost the member at 10:00, and the others only at 10:30.
+    // Then the member was still running until 10:30, so keep the others' time.
     if (others !== undefined && others.knownMs > link.sinceMs + noticedWithinMs) continue;
     const { sinceMs, hasLeft, hasStopped, isTooOld = others?.isTooOld } = link;
     const how = { hasLeft, ...(hasStopped && { hasStopped }), ...(isTooOld && { isTooOld }) };
@@ -119,12 +119,12 @@ export function lossesOf(
 }
 
 /**
- * Whether a member's report, which arrived at `heardMs`, proves that the member was still running after it
- * was lost. Normally the report must arrive more than `travelMsMax` after the loss, because an earlier one
- * may have been in transit when the member died.
+ * Whether a member's report, which arrived at `heardMs`, proves that the member was still running after a
+ * peer lost its link to it. A report may still be in transit when its author dies. So normally it must arrive
+ * more than `travelMsMax` after the loss.
  *
- * If the loss is marked `isForgotten`, any later report is enough. The node that reported such a loss has
- * restarted, and so will never withdraw it.
+ * The rule is looser if the peer has since restarted and forgotten the loss (`isForgotten`). That peer will
+ * never report that the member is back, so any report that arrives after the loss is accepted as proof.
  */
 function outlives(heardMs: number, { sinceMs, isForgotten }: LostLink): boolean {
   return heardMs > sinceMs + (isForgotten ? 0 : travelMsMax);

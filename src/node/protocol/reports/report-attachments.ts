@@ -97,9 +97,9 @@ export function derivedField(report: object): readonly [digest: string, mask: st
 }
 
 /**
- * Returns the chunks to send with this report, each with its digest. The chunk that the leader computes
- * itself (see `derivedField`) is always left out, because it may be too long for one message. That holds even
- * if an attachment happens to contain the same chunk.
+ * Returns the chunks to send with this report, each with its digest. One chunk is never sent: the list of
+ * params that the leader computes itself from the apps' definitions (see `derivedField`). That chunk may be
+ * too long for one message. It is left out even if an attachment happens to contain the same text.
  */
 export function carriedChunks(report: object): readonly (readonly [string, string])[] {
   const [derived] = derivedField(report) ?? [];

@@ -78,11 +78,11 @@ export function divideParams(all: FollowedParams, assigned: readonly AssignedPar
 
 // g[impl report.derived]
 /**
- * A member does not send the params of its signed apps, because the leader can derive them from the apps'
- * definitions. This function builds those chunks on the leader.
+ * Runs on the leader, and rebuilds the chunks that a member leaves out of its report. The main one lists the
+ * params that the member's signed apps follow, which the leader derives from the apps' definitions.
  *
- * The result also has the chunk of an empty `params` attachment. A member with only signed apps has no other
- * params to send, so its report names that chunk.
+ * The result also has the chunk of an empty `params` attachment. A member that runs only signed apps has no
+ * other params to list, so its report refers to that empty attachment.
  */
 export function deriveChunks(mask: string, assigned: readonly AssignedParams[]): Chunks {
   const included = ascending(assigned).filter((_, index) => !hasBit(mask, index));

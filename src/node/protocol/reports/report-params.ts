@@ -87,10 +87,10 @@ export function listsDigest(digests: string, digest: string): boolean {
 export function listedForms(name: string, value: Value | undefined): readonly string[] {
   if (value?.kind === 'app') return [name];
   const patterns = Array.from(name, (_letter, index) => `${name.slice(0, index + 1)}*`);
-  // A program that embeds a node can watch only patterns that end in `-*`. Secrets need more patterns,
-  // because the program receives only the secrets that it was granted. If the granted pattern is narrower
-  // than the watched one, the report lists the granted pattern. A granted pattern may have its `*` anywhere
-  // after a dash, as in `db-pass*`.
+  // A program that embeds a node can watch only patterns that end in `-*`, so only those can match a plain
+  // param. A secret can be matched by more patterns. For example, a program watches `db-*`, but was granted
+  // only the secrets `db-pass*`. Its report then lists the narrower pattern `db-pass*`. In such a pattern,
+  // the `*` may come anywhere after a dash.
   return value !== undefined && isSealed(value)
     ? [name, ...patterns.filter((pattern) => pattern.includes('-')).map(patternWithSecrets)]
     : [name, ...patterns.filter((pattern) => pattern.endsWith('-*'))];

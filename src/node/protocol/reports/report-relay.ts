@@ -198,9 +198,10 @@ function hear({ state, pacing, routing, evidence }: Turn, verified: ReportsVerif
   if (leader === undefined) return;
   const known = (author: string) => state.known.get(author)?.report;
   const from = state.links.find((link) => link.linkId === linkId);
-  // This node's upstream is the neighbour through which it reaches the leader. If that neighbour sends a
-  // batch here, the route has reversed. Report again with another upstream. Otherwise each of the two members
-  // would rely on the other to report it as lost.
+  // Each node names an upstream: its neighbour towards the leader, which is expected to report it if the node
+  // vanishes. If this node's upstream now sends reports here, the route has reversed, and the two nodes may
+  // name each other. If both then vanished, no other node would be expected to report them. So make a new
+  // report that names another upstream.
   if (batch !== undefined && evidence.isUpstream(from)) pacing.request('change');
   routing.hearNumbers(message);
   const taken = batch === undefined ? reports : reports.filter(({ fingerprint }) => fingerprint !== leader);

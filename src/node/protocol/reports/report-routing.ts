@@ -221,9 +221,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     this.facts.links = this.facts.links.map((link) => ({ ...link, leaderCount: 0, rank: 0 }));
     const direct = leaderLinkOf(this.facts);
     this.facts.rank = isLeading(this.facts) ? 0 : direct === undefined ? null : 1;
-    // If this node is the new leader, the reports in its outbox have reached their destination, so drop them.
-    // Otherwise they would wait forever for a next hop, and a node in that state confirms no batches from its
-    // neighbours.
+    // If this node has become the leader, the reports in its outbox have reached their destination, so empty
+    // the outbox. The leader has no next hop, so the reports would stay there forever. And while reports are
+    // stuck in its outbox, a node does not confirm its neighbours' batches.
     if (isLeading(this.facts)) Object.assign(this.state, { outbox: [], handed: [] });
     // Flood the new leader's report now. The report may have arrived before this node knew that its author is
     // the leader, and in that case it was not flooded on arrival.
@@ -296,10 +296,12 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
 
   // g[impl report.reminder]
   /**
-   * A member that has lost its report counter starts again with a low `count`, and other nodes ignore its
-   * reports as old. To remind such members of their count, this sends their newest known reports back over
-   * the link. The leader needs no reminder, because each member sends it the leader's newest report whenever
-   * a link opens.
+   * A member numbers its reports with a rising `count`. If it loses that counter, it starts again with a
+   * lower one, and other nodes ignore its reports as old. This method sends each such member its own newest
+   * known report, as a reminder of the count that it must exceed.
+   *
+   * The leader is skipped, because each member sends the leader's newest report back to it anyway, whenever a
+   * link opens.
    */
   remind(linkId: string, authors: readonly string[]): void {
     const members = authors.filter((author) => author !== this.facts.membership?.leaderFingerprint);
@@ -543,8 +545,9 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     const isOverdue = ({ age, periods, linkId }: HandedBatch) =>
       age === 'due' && periods > Math.floor(bytesOf(this.#handedOver(linkId)) / bytesPerPeriod);
     const silent = new Set(handed.filter(isOverdue).map(({ linkId }) => linkId));
-    // When one batch of a link times out, requeue the link's later batches too. They may contain newer
-    // reports from the same authors, and only an author's newest report is ever sent again.
+    // When one batch on a link times out, give up on all unconfirmed batches of that link. Only an author's
+    // newest report is ever sent again, and that report may be in a later batch. Requeuing just the overdue
+    // batch would then send nothing for that author.
     const due = handed.filter(({ linkId, age }) => silent.has(linkId) && age !== 'late');
     const nextAge = ({ age, linkId }: HandedBatch) =>
       age !== 'late' && !silent.has(linkId) ? 'due' : 'late';

@@ -147,9 +147,9 @@ function judgeSecrets(
   // ciphertext. So earlier secrets are also looked up by ciphertext.
   const bySealed = new Map(levelSecrets(before).map((secret) => [secret.value, secret]));
   const isNext = isNextVersion(before, after);
-  // A standby can read every secret. This node may have missed payloads in which a standby was added and
-  // removed again. But removing a standby raises the payload's counter `issue`, so if `issue` is unchanged,
-  // no standby was removed.
+  // Check that the leader and the standbys have not changed, because they can read every secret. Comparing
+  // the lists is not enough: a standby may have been added and removed again in payloads that this node
+  // missed. So compare `issue`, a counter in the payload that goes up whenever a standby is removed.
   const hasSameLeaders = before.leader_fp === after.leader_fp && before.issue === after.issue;
   const [labelsBefore, labelsAfter] = [before, after].map(
     ({ members }) => new Map(members.map(({ fp, label }) => [fp, label])),

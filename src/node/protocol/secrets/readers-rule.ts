@@ -291,9 +291,10 @@ export function isForAll(payload: Payload, secret: SealedValue): boolean {
  * A secret may have moved to another level, for example to the machine that replaced a member. Its earlier
  * value is then recognised by the ciphertext.
  *
- * A value on trial counts as an earlier value only for a secret that itself comes from a trial. Such a secret
- * has the trial's id as its `seq`. So reading a value during a trial does not entitle a member to a value
- * that is set outside the trial. The same holds for a value that is set by the change that aborts the trial.
+ * Trials need a special rule. Suppose that a trial lets member A read a new value of a secret. If the trial
+ * is promoted, A is not a new reader. But if an operator sets another value outside the trial, or while
+ * aborting it, A is a new reader. So a value on trial counts as an earlier value only for a secret that comes
+ * from a trial. Such a secret has the trial's id as its `seq`.
  */
 function earlierValuesAmong(
   earlier: readonly SealedValue[],

@@ -158,9 +158,9 @@ export function replacementProblem(present: SignerList, list: AppSigners, signer
     return `that lacks the key from the safe, ${presentSafe}, under the name ${safeName}`;
   if (safe !== null && !listsKey(present, safe))
     return `that lacks the key from the safe: the machine does not trust the key named ${safeName} yet`;
-  // Adding a key requires a higher serial number. Otherwise a key that root has deleted from the machine's
-  // list could come back. A repair could reinstall the old list, or another list with the same serial number
-  // could contain the key.
+  // A list that adds a key must have a higher serial number. Suppose that root has deleted a key from the
+  // machine's list by hand, which leaves the serial number unchanged. Without this rule, a repair could
+  // reinstall the old list and bring the key back. So could any other signed list with that serial number.
   const addsKey = list.keys.some(({ fingerprint }) => !listsKey(present, fingerprint));
   return addsKey && list.serial === present.serial
     ? `that adds a key, which needs a higher serial number than ${present.serial}`
