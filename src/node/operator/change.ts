@@ -90,13 +90,14 @@ export async function change<Field extends string>(
 /**
  * Sends a change that was requested with a remote operator key or an enrolment token.
  *
- * The leader may have been started from a copy of its database. If that copy is outdated, a key or token that
- * was revoked later is still valid in it. The leader finds out only when it hears from its members, and a
- * change may be waiting until then. If the copy is outdated, the leader suspends remote keys and withdraws
- * its tokens, and the waiting change must not be published.
+ * Suppose that the leader's database was copied at version 10, a key was revoked afterwards, and the leader
+ * was then started from the copy. The leader accepts a change from the revoked key, and the change waits
+ * until the leader has heard from its members. They show that the copy is outdated, so the leader suspends
+ * remote keys and withdraws its tokens. The change that is already waiting must not be published either.
  *
- * So the first attempt is conditional: it succeeds only if the version that the copy held is still in force.
- * If another version came first, the change is sent again, unless the copy has turned out to be outdated.
+ * So on a copy, the first attempt is conditional: it succeeds only if version 10 is still in force. If
+ * another version came first, the change is sent again without that condition, unless the copy has turned out
+ * to be outdated.
  */
 export async function unlessOutdated<Value>(
   { store, system }: ServedNode,
@@ -106,9 +107,9 @@ export async function unlessOutdated<Value>(
   const copy = store.note(copyNote);
   const isUnproven = copy !== null && (copy.isOutdated || copy.seq === system.membership?.version.seq);
   if (!isUnproven || command.change.kind === 'take-over') return send(command);
-  // The leader runs on a copy of its database, so the first attempt is conditional on `copy.seq`, the version
-  // that the copy held. If the caller expects a different version, the two conditions contradict each other.
-  // In that case expect version 0, which never exists, so that the attempt fails.
+  // The leader was started from a copy of its database, so the first attempt may succeed only while the
+  // copy's version (`copy.seq`) is in force. The caller may have demanded another version with `expectSeq`.
+  // No version meets both conditions, so make the attempt fail by expecting version 0, which never exists.
   const expectSeq = (command.expectSeq ?? copy.seq) === copy.seq ? copy.seq : 0;
   const outcome = await send({ ...command, expectSeq });
   const isOvertaken = !outcome.ok && outcome.reason.details?.current_seq !== undefined;

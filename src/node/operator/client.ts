@@ -181,8 +181,9 @@ function clientOn(connection: Connection, options: Connected): OperatorClient {
     }
     const envelope = { method, actor, user: options.user, accept: acceptFor(method), params };
     const answer = await send(envelope, signal);
-    // Only a successful answer names the node's release. If the release is still unknown here, the node has
-    // refused the request, possibly because the node is too old. Ping it to find out.
+    // The client has to check that the node's release is not too old, but only a successful answer names the
+    // release. If the check has not happened yet, the node has refused this request, perhaps because it is
+    // too old. A ping gets the release, and throws in that case.
     if (!isAccepted) await ping();
     const withKnownGuards = answer.ok ? null : withoutNewerGuard(params, answer.reason.details?.field);
     return withKnownGuards === null ? answer : request(method, withKnownGuards, actor, signal);

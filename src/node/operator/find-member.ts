@@ -35,8 +35,9 @@ function isSameLabel(one: Named, other: Named): boolean {
 /**
  * Lists the fingerprints of revoked members, and their labels in lower case.
  *
- * The old label of a member that was only renamed is not listed. A params file may still use that label. If
- * the label counted as revoked, applying the file would take the renamed member out of its groups.
+ * A label that was given up by renaming a member is not listed. Suppose that `shop-1` was renamed, and a
+ * params file still has `shop-1` in a group. If that label counted as revoked, applying the file would take
+ * the renamed member out of the group.
  */
 export async function revokedNames(parts: NodeView): Promise<readonly string[]> {
   const present = new Set(currentPayload(parts)?.members.map(({ fp }) => fp));

@@ -67,8 +67,9 @@ export function entryReader(
     if (version === null) return null;
     previous = sharingMembers(versionBefore(version.version.seq), version);
     const entry = entryOf(version, previous);
-    // Do not cache the entry if the store had to skip a damaged version. The cache key would name the damaged
-    // version, although the entry was built from a different version.
+    // The cache key names the two versions that should have been compared. If one of them is damaged, the
+    // store has returned an older version in its place. The entry then does not match the key, so do not
+    // cache it.
     const isIntact = version.version.seq === heads[0]?.seq && previous?.version.seq === heads[1]?.seq;
     if (isIntact && JSON.stringify(entry).length <= entryCharactersMax)
       entries.set(store, cacheKeyOf(heads), entry);

@@ -85,10 +85,12 @@ const auditLinesRead = 1_000;
 
 // g[impl terms.key-place]
 /**
- * Called at the node's start. Earlier releases did not record where the recovery key is kept, so this
- * function works it out and records it. If this node created the key and no longer has the file, the operator
- * must have moved the key off the node. That conclusion does not hold after a restore from a backup, because
- * backups do not contain the file.
+ * Works out where the recovery key is kept, and records it, because earlier releases did not. Called at the
+ * node's start.
+ *
+ * If this node created the key and the key's file is gone, the operator is assumed to have moved the key off
+ * the node. The exception is a node that was restored from a backup. Backups do not contain the file, so its
+ * absence proves nothing there.
  */
 export function noteEarlierKeyPlace(
   parts: NodeView,

@@ -35,9 +35,9 @@ export function leadingKeys(parts: NodeView): readonly LeadingKey[] {
 const grantsBefore = new WeakMap<Payload, readonly GrantedTermChain[]>();
 
 /**
- * Lists the standbys' grants that were in force at the end of each earlier leader's term. Earlier releases of
- * Grove kept no separate record of these grants. So they are read from the history, from the payload that
- * each new leader took over.
+ * Lists the grants that standbys held under earlier leaders. Older releases of Grove did not store these
+ * grants separately, so they are read from the history. For each change of leader, this reads the payload
+ * from which the new leader continued.
  */
 function grantsInHistory(store: GroveStore, payload: Payload): readonly GrantedTermChain[] {
   return grantsBefore.getOrInsertComputed(payload, () =>

@@ -76,13 +76,14 @@ export async function readHistory(
   for (let counted = 0; counted < most;) {
     const from = entries.at(-1)?.seq ?? beforeSeq;
     let below = from;
-    // Ignore `skips` if the history has any discarded (set-aside) version. Such a version is listed below the
-    // version that replaced it, so the replacing version must not be skipped.
+    // The caller's `skips` names versions that are of no interest and need not be read. But skip nothing if
+    // the grove has discarded (set aside) any version. A discarded version is listed below the version that
+    // replaced it, so that version has to be in the list.
     while (heads.length === 0 && skips?.(below - 1)) below -= 1;
     let entry = entryBefore(below);
-    // The skipping has stopped at a version that turns out to be damaged. Read the version just above it
-    // instead, even though that one was skipped. Its entry is built by comparing it with an older, intact
-    // version, so it includes the damaged version's changes.
+    // For example, versions 9 and 8 were skipped, and version 7 turns out to be damaged. To keep the changes
+    // of version 7 in the list, read version 8 after all. Its entry is built by comparing it with the intact
+    // version 6, so the entry includes those changes.
     if (below < from && entry?.seq !== below - 1) entry = entryBefore(below + 1);
     if (entry === null) break;
     entries.push(entry);
@@ -159,8 +160,9 @@ function successionChanges(previous: Payload, payload: Payload): SuccessionChang
   // grants again.
   if (previous.leader_fp !== leader_fp) return { leader: memberOf(leader_fp) };
   const standbys = standbysOf(payload);
-  // Publishing an empty list of standbys for the first time also counts as a change (`isAnswered`), because
-  // it records that the operator wants no standby.
+  // The standbys count as changed if their list differs. They also count as changed if this is the first
+  // payload that has a list at all (`isAnswered`). That list may be empty, which records the operator's
+  // decision to have no standby.
   const isSame = standbys.join() === standbysOf(previous).join();
   const isAnswered = payload.standby !== undefined && previous.standby === undefined;
   const next = payload.now === true && previous.now !== true ? payload.standby?.[0] : undefined;

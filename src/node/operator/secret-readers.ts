@@ -189,9 +189,11 @@ function exposedInStatus(
 
 // g[impl secret.former-leaders]
 /**
- * Advises new values for the secrets that a former leader or standby can still read. That member is not
- * removed from the readers automatically, because an operator may have chosen it as a reader on purpose. The
- * payload does not show whether that is so, or whether the member became a reader only through its role.
+ * A member that stops being the leader or a standby may remain a reader of some secrets. This advises the
+ * operator to give those secrets new values, without that member as a reader.
+ *
+ * The member is not dropped from the readers automatically. It may be a reader only because of its former
+ * role, or an operator may have chosen it on purpose, and the payload does not say which.
  */
 function ofFormerLeaders(change: Change, before: Payload, after: Payload): readonly SecretAdvice[] {
   const nextLeader = change.kind === 'hand-over' ? change.fp : after.leader_fp;

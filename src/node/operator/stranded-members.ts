@@ -143,9 +143,10 @@ function dialledAt({ reached_at, given_at }: KnownPeer): readonly string[] {
 }
 
 /**
- * Whether another machine will answer at one of the removed hub's addresses, so that members can still
- * connect there. That machine can be the hub's successor or another hub. If the removed hub has a host name,
- * any successor counts, because the name can be pointed to the successor's address.
+ * Whether members can go on dialling an address of `hub` after that hub is removed, because another machine
+ * will answer there. This is so if a remaining hub has one of its addresses, or if the machine that replaces
+ * it does (`successorAt`). If `hub` has a host name, a replacement at any address will do, because the name
+ * can be pointed at the new machine.
  */
 function keepsAnswering(
   hub: KnownPeer,
@@ -183,9 +184,9 @@ function knowsHub(
   const isListedBy = (version: number) => version > 0 && isListed(listedBy(version) ?? [], hub.fingerprint);
   if (seq === null || !isListedBy(seq)) return false;
   if (running.includes(state) || isListedBy(seq - 1)) return true;
-  // The member's newest version is the first one that lists the hub. The hub may have connected only after
-  // the member stopped running, and then the member never learned the hub's address. So check that the hub
-  // connected while the member was still running.
+  // The member's newest version is the first that lists the hub, so the member may have stopped running right
+  // after the hub was added. It can have learned the hub's address only if the hub connected before that. So
+  // check that the hub connected while the member was still running.
   const ranUntil = state === 'off' ? since : heard_at;
   return (
     ranUntil !== null &&

@@ -11,8 +11,9 @@ export type { Healing, RejoinRoute };
 /** The serial number of the newest recovery file that was made from this database. */
 export const recordSerialNote = declareNote<number | undefined>('recordSerial', undefined);
 /**
- * What a member needs in order to find its grove again after it has rebuilt its database. It stays stored
- * until peers have sent the member the last version that it had confirmed before the damage.
+ * What a member needs in order to find its grove again after it has rebuilt a damaged database. The note also
+ * names the last version that the member had confirmed before the damage. It stays stored until the member
+ * has caught up with that version.
  */
 export const rejoinRouteNote = declareNote<RejoinRoute | null>('wayBack', null);
 export const healingNote = declareNote<Healing | null>('healing', null);

@@ -297,10 +297,10 @@ export interface LeadingKeyRow {
   readonly fingerprint: string;
   readonly label: string | null;
   /**
-   * A former standby may still hold a grant, and could use it to take over. This is the term chain that its
-   * payloads would then have. The term chain decides whether those payloads would win against the current
-   * leader's payloads. If the key has several grants, this is the highest of their term chains. Null if the
-   * key has no grant.
+   * Used to judge whether a former standby could still take over the grove with its old grant. This is the
+   * term chain that the standby's payloads would have after such a takeover. Members compare term chains to
+   * choose between those payloads and the current leader's. If the key has several grants, this is the
+   * highest of their term chains. Null if the key has no grant.
    */
   readonly termChain: string | null;
   /** The operator said that the machine with this key is destroyed. */
@@ -365,8 +365,9 @@ export interface GroveStore extends ReplacedStore, NotesStore {
    */
   leadingKeys(): readonly LeadingKeyRow[];
   /**
-   * Records that the machine with this key was destroyed. If a later payload removes the same key again, the
-   * key was evidently still in use, so the record is cleared.
+   * Records the operator's statement that the machine with this removed key was destroyed, so the key is no
+   * longer reported as able to take over. The record is cleared if the key becomes a member again and is
+   * removed a second time.
    */
   markDestroyed(fingerprint: string): void;
 

@@ -81,9 +81,10 @@ export const plainCells: PayloadCells = {
 const brotliMark = 1;
 
 function compressed(canonical: Uint8Array): Uint8Array {
-  // The size of the Brotli window records whether the version has a trial, so that SQL can tell without
-  // decompressing. Both sizes are larger than the pieces that are compressed, so the choice does not affect
-  // the compression.
+  // A query must be able to find the versions that have a trial, but SQL cannot search compressed bytes. So
+  // record that fact in the stream's first byte, through the size of the Brotli window: 22 bits with a trial,
+  // and 23 without. Both windows are larger than the pieces that are compressed, so the choice does not
+  // affect the compression.
   const stream = brotliPieces(canonical, hasTrialMark(canonical) ? 22 : 23);
   return Buffer.concat([Uint8Array.of(brotliMark), ...stream]);
 }

@@ -412,9 +412,9 @@ function historyPruner(connection: SqlConnection) {
    */
   let kept: Kept | null = null;
   /**
-   * The numbers of the versions on which new leaders built when they took over, one for each term. These
-   * versions are never deleted, however old they are. A leader compares a replaced version with them to work
-   * out which changes were lost.
+   * The numbers of the versions from which new leaders continued, one for each term. For example, a standby
+   * takes over from version 7, and version 8 of the old leader is discarded. The changes that were lost are
+   * found by comparing version 8 with version 7. So these versions are never deleted, however old they are.
    */
   let bases: readonly (number | undefined)[] = [];
 
@@ -424,12 +424,13 @@ function historyPruner(connection: SqlConnection) {
   }
 
   /**
-   * Takes the oldest version out of the history's recent versions. Beyond the recent ones, the history keeps
-   * only one version a day. So the version is deleted if an earlier one of the same day is already kept.
+   * Thins out the history by one version. The history has two parts: all recent versions, and one version a
+   * day from before those. This takes the oldest recent version, and keeps it as the version of its day. If
+   * that day already has one, the version is deleted instead.
    *
-   * Daily versions from before `firstDay` are deleted too, except for the newest, which was still in force on
-   * `firstDay`. If the leader's key is stolen in a grove that seldom changes, that may be the only version
-   * from before the theft.
+   * Daily versions from before `firstDay` are deleted too. Only the newest of them stays, because it was
+   * still in force on `firstDay`. If the leader's key is stolen in a grove that seldom changes, that may be
+   * the only version from before the theft.
    */
   function retire(rows: Kept, firstDay: string): void {
     const { daily } = rows;

@@ -21,8 +21,9 @@ export interface LeadingKeysTable extends Pick<GroveStore, 'leadingKeys'>, Write
    */
   remember(last: Payload): void;
   /**
-   * Clears the mark "destroyed", which an operator can set on a key. It is called for the keys that a payload
-   * removes from the grove, because those keys were evidently still in use.
+   * An operator can declare that the machine with a removed key was destroyed. This forgets that declaration,
+   * and is called for the keys that a payload removes. If a key has to be removed a second time, it was a
+   * member again in between, so the declaration cannot be trusted.
    */
   forgetDestroyed(fingerprints: readonly string[]): void;
 }

@@ -29,9 +29,9 @@ export function logPruner(
   );
   const dropUpTo = connection.prepare(`DELETE FROM ${table} WHERE sequence <= ?`);
   /**
-   * The size of each row, in a ring buffer that is indexed by the row's `sequence`. A running total would be
-   * wrong after a rollback. In the ring, the entry of a rolled-back row is simply overwritten by the next
-   * row.
+   * The size of each row, in a ring buffer that is indexed by the row's `sequence`. A single running total
+   * would be simpler, but would still include a row whose transaction was rolled back. Here, the next row
+   * gets the same `sequence`, and overwrites the size of the rolled-back row.
    */
   const sizes: number[] = [];
 

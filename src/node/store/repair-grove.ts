@@ -49,17 +49,18 @@ export function repairGrove(
   const version = versionOf(payload, payload.seq, base.version.hash);
   const isCurrentSound = current !== null && agrees(stored, payload, version);
   const lost = current === null ? lostVersion(stored, version) : null;
-  // Compare the table of params with the payload, except in two cases. If the payload has groups, values for
-  // single members or a trial, the rows differ from member to member, and the node rewrites them itself when
-  // it starts. And on a removed node, the rows come from an earlier payload.
+  // Damage in the table of params is found by comparing its rows with the payload's grove-wide values. That
+  // works only if the two should be equal, so it is skipped in two cases. First, the payload may have groups,
+  // values for single members or a trial. Each member then has its own values, and rewrites the table at its
+  // start anyway. Second, a removed node keeps the values of an earlier payload.
   const isGroveLevel = !usesLevels(payload) && tables.membership.state()?.revokedAtSeq === null;
   const areRowsSound = !isGroveLevel || isProjected(tables.params.params(), paramRows(payload));
 
   const parts = [
     ...(isCurrentSound ? [] : ['payload' as const]),
     ...(damagedSeqs.length === 0 ? [] : ['history' as const]),
-    // If the newest payload was lost and an older one takes its place, the params differ anyway, so they are
-    // not reported as damaged.
+    // The table of params may differ from the payload for an innocent reason: the newest payload was lost,
+    // and the comparison used an older one. Do not report the table as damaged in that case.
     ...(lost !== null || areRowsSound ? [] : ['params' as const]),
   ];
   if (parts.length === 0) return null;
@@ -92,8 +93,8 @@ export function repairGrove(
 function forgetDamagedKey(tables: GroveTables, { leaderFingerprint }: CurrentVersion): void {
   const key = tables.membership.leaderKey();
   if (key === null || fingerprintOfKey(key) === leaderFingerprint) return;
-  // The key and the stored fingerprint do not match, so one of them is damaged. If the key still verifies the
-  // payload, the fingerprint is the damaged one, and the key is kept.
+  // The leader's key and the leader's fingerprint are both stored, and they do not match. To tell which is
+  // damaged, verify the stored payload with the key. If that succeeds, the key is intact and is kept.
   if (currentPayload(tables) === null) tables.membership.forgetKey();
 }
 
@@ -178,8 +179,9 @@ function commitOf(
 }
 
 /**
- * After the payload in force was lost to damage, stores its number as the floor, which is the highest number
- * that the node has seen. So if this node leads, it does not sign a second version with that number.
+ * Called when the payload in force was lost to damage, and the node has fallen back to an older one. It
+ * stores the lost payload's number as the floor, the highest number that the node has seen. For example, a
+ * leader that fell back from version 8 to 7 must not sign another version 8, because that would be a fork.
  */
 function keepLostNumber(tables: GroveTables, payload: Payload, lost: VersionId): void {
   const [beginner = payload.leader_fp] = beginnersOf(payload.leader_fp, payload);

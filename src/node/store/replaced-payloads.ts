@@ -57,8 +57,8 @@ export function replacedTable(connection: SqlConnection, damage: DamageReport): 
   }
 
   /**
-   * False once the table is known to have no open rows. That saves a query after every payload, because most
-   * groves never have one.
+   * False once a query has found that every row of the table is `closed`, or that there are no rows. The rows
+   * are asked for after every payload, and most groves never have any, so this saves the query.
    */
   let mayHaveOpenRows = true;
 

@@ -112,9 +112,9 @@ export function unlessFailing<Result>(
 }
 
 /**
- * Converts a finding of `integrity_check` to an error. That check lists failed reads among the damage, either
- * with SQLite's code 266 or 8458, or as "failed to get page". Such findings become `io` errors, and all
- * others `corrupt`.
+ * Converts a message from SQLite's `integrity_check` to an error. That check reports a failed read from the
+ * disk as if it were damage. Such a message contains "failed to get page" or the error code 266 or 8458, and
+ * becomes an `io` error. Every other message becomes `corrupt`.
  */
 export function checkError(path: string, finding: string): StoreError {
   if (/failed to get page|error code=(266|8458)\b/.test(finding))

@@ -55,10 +55,11 @@ type Phase = 'handshaking' | 'open' | 'flushing' | 'closing' | 'lingering' | 'go
 
 const noAnswer = 'no packet came back: the node is off, or behind NAT or a firewall';
 /**
- * The keep-alive interval is divided into this many slots. The time of each keep-alive is rounded down to the
- * start of a slot, so that many connections share one wake-up. The dialling side of a connection is meant to
- * send its keep-alive before the accepting side does. The slots are short enough that rounding does not
- * change this order.
+ * The keep-alive interval is divided into this many slots. Each keep-alive is moved back to the start of its
+ * slot, so that one wake-up serves many connections.
+ *
+ * The accepting side of a connection waits a quarter longer than the dialling side, so that normally only the
+ * dialling side sends keep-alives. A slot must be shorter than that difference.
  */
 const keepAliveMomentsPerInterval = 15;
 /**

@@ -36,10 +36,9 @@ export interface LinkSettings {
  */
 const inboundRenewalFactor = 1.125;
 /**
- * A link is renewed (closed and dialled again) after a certain number of message bytes. A QUIC link has a
- * second limit, on all bytes of received datagrams, including datagrams without a message. The second limit
- * is the first one times this factor, and at least `wearBytesMin`. It has to be higher because datagrams are
- * larger than the messages in them.
+ * To free memory, a link is closed and dialled again after a certain number of message bytes. A QUIC link
+ * also has a limit on the bytes of all received datagrams, whether they carry a message or not. Datagrams are
+ * larger than the messages in them, so that limit is higher by this factor. It is at least `wearBytesMin`.
  */
 const wearFactor = 2;
 const wearBytesMin = 65_536;
@@ -132,9 +131,9 @@ export class GroveLink implements Link {
   }
 
   /**
-   * The number of bytes that QUIC or TLS has received, but cannot deliver yet. They are assumed to belong to
-   * the line that is arriving. While files are arriving, the result is 0, because the bytes might belong to
-   * the file stream instead.
+   * The bytes that QUIC or TLS has received but cannot deliver yet, for example because an earlier packet was
+   * lost. They count as progress of the line that is arriving. But we cannot tell which stream they belong
+   * to. So the result is 0 while the file stream is receiving data too.
    */
   get #heldBytes(): number {
     return this.#files?.hasReceivedWithin(this.#settings.stallMs) ? 0 : this.#connection.heldBytes;

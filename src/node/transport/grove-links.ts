@@ -54,8 +54,9 @@ const connectionsMaxDefault = 256;
 const firstStreamMsDefault = 5_000;
 const closeGraceMsDefault = 1_000;
 /**
- * A link uses two streams, one for messages and one for files. The limit is one higher than that. If a peer
- * opens a third stream, the link then gets to see the stream, and can close with a protocol error.
+ * A link uses two streams, one for messages and one for files. The limit allows a third on purpose. If a
+ * faulty peer opens a third stream, the stream then reaches the link's code, which closes the link with a
+ * protocol error.
  */
 const streamsPerConnectionMax = 3;
 

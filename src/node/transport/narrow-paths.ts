@@ -55,9 +55,9 @@ export class NarrowPaths {
   }
 
   /**
-   * Records a failed dial. A time-out suggests that the path drops long packets. Any other failure shows that
-   * the peer or the network is down. If the path was suspected only because an earlier connection fell
-   * silent, the outage explains that silence, and the suspicion is dropped.
+   * Records a failed dial. A time-out is a sign that the path drops long packets. Any other failure means
+   * that the peer or the network is down. Such an outage also explains why an earlier connection to this
+   * address fell silent, so that silence no longer counts as a sign.
    */
   failed(address: string, { kind }: DialFailure): void {
     if (kind === 'timeout') this.#note(address, 'unanswered');

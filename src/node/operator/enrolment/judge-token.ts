@@ -32,8 +32,9 @@ export function opensGate(use: TokenUse, now: number): boolean {
   if (state === 'valid' || state === 'withdrawn') return state === 'valid';
   const { token, enrolments } = use;
   const endedAt = enrolments.length >= token.usesMax ? enrolments.at(-1)?.at : token.expiresAt;
-  // Use the absolute difference, in case the clock was set back. The token then seems to have ended far in
-  // the future, and would otherwise let unknown keys connect until that date.
+  // Unknown keys may connect for `explainMs` after the token has ended. If the clock was set back, the end
+  // can appear to lie far in the future. Use the absolute difference, so that unknown keys are not let in for
+  // all the time until then.
   return Math.abs(now - (parseTimestamp(endedAt ?? '') ?? 0)) < enrolmentLimits.explainMs;
 }
 

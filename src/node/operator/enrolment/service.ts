@@ -279,8 +279,9 @@ export class EnrolmentService {
   }
 
   /**
-   * Lists the groups into which tokens put new members. It looks at all valid tokens. It also looks at
-   * invalid tokens that a machine has used, unless an operator has withdrawn them.
+   * Lists the groups that get their members from enrolment tokens. These are the groups of every valid token,
+   * and of every ended token with which a machine has enrolled. Tokens that an operator has withdrawn are
+   * ignored.
    */
   filledGroups(): readonly string[] {
     const filling = this.list().filter(
@@ -475,9 +476,10 @@ export class EnrolmentService {
     const first = store.machineOf(groveId, fingerprint);
     if (first !== null) return first !== machineId;
     if (fingerprint === control.status().own_fp) return true;
-    // No machine id is stored for a member that was invited without a token, so ids cannot reveal its clone.
-    // But a member that has joined does not try to enrol. So if the member has a link now, this request must
-    // come from a clone.
+    // A clone is normally recognised by its different machine id. But no id is stored for this key, for
+    // example because the member was invited without a token. So look at the links instead. A member that has
+    // a link has already joined, and would not ask to enrol. If the key has a link now, the request must come
+    // from a clone.
     if (machineId === undefined || this.#labelOf(fingerprint) === undefined) return false;
     const peers = control.peers();
     return peers.ok && peers.value.some((peer) => peer.fingerprint === fingerprint && peer.connected);

@@ -106,9 +106,9 @@ export const groveMethods = {
 
 // g[impl dial.told]
 /**
- * Finds the member whose address the operator wants to add. A member that has no link to the leader also
- * accepts an unknown fingerprint. That fingerprint may belong to a new hub, which was added in a version that
- * this member has missed.
+ * Finds the member whose address the operator wants to add. Normally the name must be on this node's member
+ * list. But a node that has no link to the leader may have missed the version that added a new hub. Such a
+ * node therefore also accepts a complete fingerprint that it does not know.
  */
 function findPeer({ node }: MethodCall, name: string): Result<{ readonly fingerprint: string }, Refusal> {
   const member = findMember(node, name);

@@ -53,9 +53,10 @@ export const revokeMethods = {
       const keys = found.value;
       const { leader_fp, seq, members } = current.value;
       const stranding = refuseStrandingAll(call.node, keys);
-      // If the request has `recovery`, the recovery key is also used to end all earlier rights to lead. Do
-      // that only on the leader, because a recovery on any other node would make that node the leader. Other
-      // nodes refuse the revocation further down, with a message that names the leader.
+      // A removed leader or standby may still be able to take over the grove. To prevent that, the request
+      // can include `recovery`, which ends all earlier rights to lead. But a recovery also makes the node
+      // that publishes it the leader, so allow it only if this node already leads. Any other node refuses the
+      // revocation further down, with a message that names the leader.
       const mayRecover =
         leader_fp === call.node.ownFingerprint && keys.every(({ fingerprint }) => fingerprint !== leader_fp);
       let { expect_seq } = options;

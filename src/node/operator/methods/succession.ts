@@ -57,9 +57,9 @@ export const successionMethods = {
         ...(althoughRemoved === true ? { althoughRemoved } : {}),
       };
       const before = wantedVersion(call.node);
-      // Normally the guard `holding` refuses changes while a leader waits to hear from its members. A
-      // takeover always lifts that guard, because the other members may be unreachable. An ordinary takeover
-      // has its own short wait in the supervisor, for the members that can be reached.
+      // The guard `holding` refuses changes until a leader has heard from its members. A takeover has to work
+      // even if the other members are unreachable, so always lift that guard. In a takeover without the
+      // recovery key, the supervisor still waits briefly for the members that can be reached.
       const accept = [...(options.accept ?? []), 'holding'];
       const outcome = await change(call, wanted, { ...options, accept }, membershipFields);
       if (!outcome.ok || !before.ok) return outcome;

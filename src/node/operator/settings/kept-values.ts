@@ -23,9 +23,11 @@ export function membersGetting(grove: Assignments, name: string, on: string | un
 }
 
 /**
- * Returns a note for each member or group whose own value overrides the value on the level `on`. If the param
- * is a signed app and the overriding value is empty, there is no note. An empty value only exempts members
- * from the app, and does not leave them on another release of it.
+ * When a param is set on the level `on`, some members or groups may keep a value of their own that overrides
+ * it. This returns a note for each of them.
+ *
+ * For a signed app, the note warns that they stay on another release. An empty value means that they do not
+ * get the app at all, so it needs no note.
  */
 export function keptValueNotes(grove: Assignments, name: string, on: string | undefined): readonly string[] {
   const notes = narrowerValues(grove, name, on)

@@ -35,8 +35,9 @@ export function readLevel(
   if (!current.ok) return current;
   const level = new Names(current.value).level(named);
   if (!level.ok) return level;
-  // A node records when a value last changed only if the value applies to the node itself. For other values,
-  // `version_seq` is therefore null, unless the value is a secret.
+  // `version_seq` is the version in which a value last changed. A secret carries that number itself. For
+  // plain values, a node knows the number only for those that apply to the node itself, and all others get
+  // null.
   const changedAt = new Map(
     own.value.map(({ name, group, member, tried = false, version_seq }) => {
       const on = group ?? member?.fingerprint;

@@ -33,9 +33,12 @@ export function deleteUnusedDatabase(directory: string): void {
 
 // g[impl healing.set-aside]
 /**
- * Writes `image` to a new file, and calls `isNeeded` with that file's name. If it returns true, the damaged
- * database is moved aside and the new file takes its place. A crash at any point leaves either the old
- * database or none, so the next start can heal again. Throws the errors of the file system.
+ * Replaces the damaged database with the rebuilt one in `image`, and returns whether it did so.
+ *
+ * The image is first written to a temporary file. Then `isNeeded` is called with that file's name, and can
+ * cancel the replacement by returning false. Otherwise the damaged database is moved aside, and the temporary
+ * file takes its place. A crash before that last step leaves the damaged database or no database, so the next
+ * start can heal again. Throws the errors of the file system.
  */
 export function replaceDatabase(
   directory: string,

@@ -47,9 +47,10 @@ export class DiskReserve {
   readonly #directory: string;
   readonly #path: string;
   /**
-   * Keeps the node from shrinking the reserve file again too soon. If only root can use the space that a
-   * shrinking has freed, the next shrinking waits until half of that space is taken. This is the number of
-   * unused bytes that the disk will have at that point.
+   * On a full disk, the space that is freed by shrinking the reserve file may be usable only by root. The
+   * file is then not shrunk again until root has used half of that space, which is when the disk's unused
+   * bytes fall to this number. For example, if shrinking raises the unused space from 100 to 120 MB, this is
+   * 110 MB.
    */
   #takenAtBytes = Number.POSITIVE_INFINITY;
 
@@ -82,9 +83,11 @@ export class DiskReserve {
   }
 
   /**
-   * Frees half of the reserve file, or all of it if it is small. Returns false and frees nothing if the file
-   * is empty. It also does so if more free blocks would help only root, and root still has room from the last
-   * shrinking. Throws the errors of the file system.
+   * Makes room on a full disk by freeing half of the reserve file, or all of it if it is small. Throws the
+   * errors of the file system. Returns false and frees nothing in two cases:
+   * - The file is already empty.
+   * - Only root can still write to the disk, and more than half of the space that was freed last time is
+   *   still unused.
    */
   giveUp(): boolean {
     const held = this.#heldBytes() ?? 0;
@@ -130,9 +133,12 @@ export class DiskReserve {
   }
 
   /**
-   * If the disk lacks the space for a new version, frees pages inside the database. It first releases the
-   * reserved pages, and then deletes old versions, because the new version may bring the app that cleans up
-   * the disk. A version needs twice its size, because it is stored both in the membership and in the history.
+   * Makes sure that a new version can be stored on a full disk, because that version may bring the app that
+   * cleans up the disk. If the disk lacks the space, this frees pages inside the database: first the reserved
+   * pages, and then those of old versions.
+   *
+   * A version needs twice its size, because it is stored once as the payload in force and once in the
+   * history.
    */
   makeRoomFor(database: DatabaseSpace, { canonical, receivedAt }: PayloadCommit): void {
     const bytes = 2 * canonical.length + smallFilesBytes;
@@ -218,8 +224,8 @@ export function withRewoundLog<Result>(database: DatabaseSpace, step: () => Resu
  * The blocks that ext4 reports as free but withholds even from root: 2 % of the device, and at most 4,096.
  */
 function withheldBlocks(blocks: number): number {
-  // Use 2.5 % and not 2 %, because ext4 takes its share of the whole device, and `blocks` leaves out the
-  // journal and the inodes.
+  // ext4 withholds 2 % of the whole device. But `blocks` is smaller than the device, because it does not
+  // include the journal and the inodes. Taking 2.5 % of `blocks` makes up for that.
   return Math.min(4_096, Math.ceil(blocks * 0.025));
 }
 

@@ -55,10 +55,10 @@ export function heal({
   const store = open(keepsGrove ? saved.image : withoutGrove(saved.image, kept));
   using opened = new DisposableStack();
   opened.defer(() => store.close());
-  // After healing, a member accepts even versions that are older than the one in its recovery file, as long
-  // as they are of the same term. A leader that was restored from a backup may have only an older version,
-  // and a member that refused it could not report to that leader. A revoked member accepts no older version.
-  // In both cases the apps wait for the version in the recovery file.
+  // Set the lowest version that the healed member will accept. Suppose that its recovery file names version
+  // 20, but the leader was restored from a backup and has only version 15. If the member refused version 15,
+  // it could not report to that leader. So it accepts any version of the same term, from 1 upwards. Only a
+  // revoked member insists on version 20. The apps wait for version 20 in both cases.
   if (recoveryState.is === 'member')
     awaitVersion(store, recoveryState.way, recoveryState.way.isRevoked ? recoveryState.way.confirmed.seq : 1);
   else if (recoveryState.is === 'left') store.recording.keepFloor(recoveryState.floor);

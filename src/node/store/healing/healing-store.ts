@@ -269,8 +269,9 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     if (this.#reopenError !== null) throw this.#reopenError;
     const needs = needsOf(method);
     const isDroppable = needs.includes('droppable');
-    // On a leader, a `droppable` write does not trigger a check of the recovery file. Such writes store
-    // reports and addresses, which arrive all day, and a leader's recovery file contains neither.
+    // Schedule a check of whether this call has made the recovery file outdated. A leader skips that for
+    // `droppable` writes, which are those that a node can do without. They store reports and addresses, which
+    // arrive all day and are not part of a leader's recovery file.
     const leads = this.#keeper.newest?.node.is === 'leader';
     if (needs.includes('recovery-file') && !(leads && isDroppable)) this.#keeper.hurry();
     else if (!leads) this.#keeper.touch();
@@ -444,8 +445,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
       this.#tell('checked');
     }
     dropPageCache(recoveryFileNames.map((name) => join(directory, name)));
-    // Do not repair the recovery file if its last write failed, because that write is retried anyway.
-    // `repair` clears the recorded failure while it runs, which would hide the failure from operators.
+    // Repair the recovery file only if its last write succeeded. A failed write is retried anyway. Calling
+    // `repair` would also clear `failure` while it runs, so operators would not see the problem in that time.
     if (this.#keeper.failure === null) void this.#keeper.repair();
   }
 

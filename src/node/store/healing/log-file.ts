@@ -32,9 +32,10 @@ export function logBytes(directory: string): number | null {
 
 // g[impl healing.preallocated]
 /**
- * Grows the write-ahead log of the open database to at least `bytes`, and links it as `reserve.wal`, so that
- * its blocks survive a stop. The function is synchronous, so that no transaction appends to the log
- * meanwhile.
+ * Reserves disk space for the write-ahead log of the open database, by growing the log to at least `bytes`.
+ * SQLite deletes the log when the node stops, which would give the space away. So the log also gets a second
+ * hard link, `reserve.wal`. The function is synchronous, so that no transaction can append to the log while
+ * it is being grown.
  */
 export function preallocateLog(directory: string, bytes: number): void {
   const [path, spare] = [join(directory, logName), join(directory, spareLogName)];

@@ -148,9 +148,9 @@ function openAsItIs(opening: Opening, lock: DirectoryLock): OpenedStore {
       closingOnError(store, () => repairLostWrites(store, recoveryFile, isLogLost, opening.at));
     return { store, healed: null };
   } catch (error) {
-    // Add `leaderAdvice`, which tells a leader's operator what to do about the damage, unless the recovery
-    // file shows that the node is new. A node without a recovery file gets the advice too, because it may
-    // have been the leader.
+    // The error for a corrupt database gets `leaderAdvice`, which tells the operator how to recover a leader.
+    // Leave that advice out only if the recovery file shows that the node is in no grove yet. If there is no
+    // recovery file, the node may have been the leader.
     const mayLead = opening.recoveryFile?.node.is !== 'new';
     if (!mayLead || !(error instanceof StoreError) || error.code !== 'corrupt') throw error;
     throw new StoreError('corrupt', `${error.message}. ${leaderAdvice}`, {
@@ -254,9 +254,9 @@ function withRowsRead(store: NodeStore): NodeStore {
 function openSound(open: () => NodeStore, opening: MemberOpening): NodeStore | Damage {
   try {
     const store = open();
-    // A database that is older than the recovery file has lost its last writes. It is unsound even if it
-    // shows this node as the leader, because one of the lost writes may have handed the grove over to another
-    // node.
+    // According to the recovery file, this node does not lead. If the database is older than that file, it
+    // has lost its last writes and must be rebuilt. That is so even if the database says that this node is
+    // the leader, because the node may have handed the grove over in one of the lost writes.
     const isSound = () =>
       !hasFallenBack(store, opening) && (store.repaired?.lostSeq == null || store.recording.leads());
     if (closingOnError(store, isSound)) return store;
@@ -326,8 +326,9 @@ function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
       ? { cause: 'the database cannot be read' }
       : openSound(() => withRowsRead(open(image)), opening);
   const store = 'cause' in found ? open(healed(opening, found.cause)) : found;
-  // If the copy had to be rebuilt in memory, put back the record of the previous healing. This rebuilding
-  // does not count as a healing or as a loss of data, because the database on the disk may be sound.
+  // Rebuilding the copy has stored a new record of a healing, which may list lost data. But only the copy in
+  // memory was rebuilt, and the database on the disk may still be sound. So replace the new record with the
+  // previous one from the recovery file.
   if (store !== found) store.keepNotes(healingNote.of(opening.recoveryState.healing));
   const refuse = (): never => {
     throw error;

@@ -234,8 +234,9 @@ export class RecoveryFileKeeper {
     if (!isDue && decisionsIn(this.#content, extension) === decisionsIn(this.newest, extension))
       return this.touch();
     this.#writtenMs = nowMs;
-    // Count this write against the rate limit only if the limit allowed it. An urgent write that comes
-    // earlier is free, because otherwise many urgent writes could delay the ordinary ones for hours.
+    // Ordinary writes of the recovery file are rate-limited, and each uses up part of the allowance. An
+    // urgent write may happen before the limit allows one (`isDue` is false). It uses up nothing, because
+    // otherwise a burst of urgent writes could delay the next ordinary write for hours.
     if (isDue) this.#spentUntilMs = Math.max(this.#spentUntilMs, nowMs) + writeEarnedEveryMs;
     await this.#write();
   }

@@ -43,8 +43,9 @@ export function restoreLeader(store: NodeStore, recoveryState: LeaderState, at: 
 
 // g[impl healing.floor]
 /**
- * Makes the node refuse versions below `seqMax` in the term that its recovery file names. It also makes the
- * apps wait until the node has regained the version in that file.
+ * Protects a node that has lost data against a rollback. The recovery file names the last version that the
+ * node had confirmed. From that version's term, the node will accept only versions numbered `seqMax` or
+ * higher. Its apps wait until it has received the confirmed version again.
  */
 export function awaitVersion(store: NodeStore, rejoinRoute: RejoinRoute, seqMax: number): void {
   const { groveId, beginner, confirmed } = rejoinRoute;

@@ -52,9 +52,12 @@ const asidePrefix = 'log-check-';
 
 // g[impl healing.stale-log]
 /**
- * Moves the write-ahead log aside if it was left by an earlier copy of the data directory. It runs before a
- * node opens its database. If it is unclear whether the log belongs to the database, this throws `corrupt`. A
- * member only gets a warning instead, because it can rebuild its database if the log damages it.
+ * Checks the write-ahead log before a node opens its database. A log that was left behind by an earlier copy
+ * of the data directory would damage the database, so it is moved aside.
+ *
+ * Sometimes it is unclear whether the log belongs to the database. A node that can rebuild its database, such
+ * as an ordinary member, then logs a warning and keeps the log. On any other node, such as the leader, this
+ * throws `corrupt`.
  */
 export function settleLog(directory: string, recoveryFile: RecoveryFile | null, warn?: StoreLog): void {
   const path = join(directory, logName);

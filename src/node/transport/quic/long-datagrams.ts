@@ -40,9 +40,9 @@ const timeoutsBeforeProbe = 3;
 const lostShareMin = 0.8;
 const badPeriodsMin = 2;
 /**
- * Lost bytes are counted over measuring periods, and a period is judged only when quiche reports a loss. If
- * no loss is reported, the period is abandoned after this many times its normal length. It goes on for longer
- * only while retransmissions keep timing out.
+ * Lost bytes are counted over measuring periods, and a period's result is computed only when quiche reports a
+ * loss. A period that waits in vain for such a report is abandoned after this many times its normal length.
+ * The exception is a period in which retransmissions keep timing out, which goes on waiting.
  */
 const overdueFactor = 3;
 
@@ -72,9 +72,10 @@ export class LongDatagrams {
    */
   #period: Period | null = null;
   /**
-   * True from the moment that QUIC's timer fires until the connection next tries to send. The firing counts
-   * as a retransmission time-out only if a datagram is then sent. If none is, the timer may just have fired
-   * too early, because quiche rounds its delays down to whole milliseconds.
+   * True from the moment that QUIC's timer fires until the connection next tries to send. The timer can fire
+   * slightly too early, because quiche rounds its delays down to whole milliseconds, and quiche then has
+   * nothing to send. So the timer counts as a retransmission time-out only if a datagram is really sent
+   * afterwards.
    */
   #hasTimerFired = false;
   areDropped = false;
@@ -136,9 +137,9 @@ export class LongDatagrams {
     }
     this.#timeouts = 0;
     this.#countedLostBytes += lostBytes;
-    // Never count more bytes as lost than were sent in this measuring period. Quiche may be reporting losses
-    // from an earlier period. Without the cap, those old losses could outweigh the datagrams that get through
-    // later in this period.
+    // Quiche reports losses late, so some of these bytes may have been sent in an earlier measuring period.
+    // Cap the count at the bytes sent so far in this period. Otherwise the old losses could make the period
+    // look bad even though its later datagrams get through.
     period.lostBytes = Math.min(period.sentBytes, period.lostBytes + lostBytes);
     if (nowMs - period.sinceMs < this.#periodMs) return;
     const isBad = period.lostBytes > period.sentBytes * lostShareMin;

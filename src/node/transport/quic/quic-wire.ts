@@ -126,9 +126,10 @@ export class QuicWire implements Wire, StreamWire {
     if (this.#events === null || port !== remote.port || socketHost !== remote.socketHost) return;
     try {
       this.#native.recv(datagram, this.#receiveInfo);
-      // An acknowledgement can be delayed only if its datagram is recorded with `received`. Record this
-      // datagram if it made stream data readable, or if a delayed acknowledgement is already pending. If an
-      // earlier datagram was lost, this one makes nothing readable, and so is acknowledged at once.
+      // Count the datagram with `received`, which allows its acknowledgement to be delayed. Do that if it
+      // brought stream data that can be read, or if a delayed acknowledgement is already pending. A datagram
+      // that arrives after a lost one brings nothing readable, because of the gap before it. With no
+      // acknowledgement pending, it is therefore acknowledged at once.
       if (this.#acknowledgement.isWaiting || this.#native.isReadable()) this.#acknowledgement.received();
     } catch {
       // Quiche has recorded the error and is closing the connection. The next packet is the close message, so
@@ -142,9 +143,9 @@ export class QuicWire implements Wire, StreamWire {
     // that are over half the size limit. After the handshake, a datagram of that length always carries stream
     // data.
     if (datagram.length * 2 > limits.datagramBytesMax) this.heldBytes += datagram.length;
-    // Count the datagram's bytes for `onWorn`. The connection is replaced after a certain number of bytes,
-    // which limits the memory that quiche accumulates for it. A short datagram counts as a full one, because
-    // quiche also keeps a record of each acknowledgement until the peer confirms it.
+    // Quiche's memory for a connection grows as datagrams arrive, so the connection is replaced after a
+    // certain number of received bytes (see `onWorn`). Count every datagram as a full one. Even a short
+    // datagram costs memory, because quiche keeps a record of our acknowledgement until the peer confirms it.
     this.#events.heard(Math.max(datagram.length, limits.datagramBytesMax));
     // t[impl flow.lone-datagram]
     // Handle a single short datagram at once. A full datagram is usually followed by more, so read those
