@@ -326,9 +326,9 @@ function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
       ? { cause: 'the database cannot be read' }
       : openSound(() => withRowsRead(open(image)), opening);
   const store = 'cause' in found ? open(healed(opening, found.cause)) : found;
-  // Rebuilding the copy has stored a new record of a healing, which may list lost data. But only the copy in
-  // memory was rebuilt, and the database on the disk may still be sound. So replace the new record with the
-  // previous one from the recovery file.
+  // If the copy had to be rebuilt, it now has a new record of a healing, which may list lost data. But only
+  // the copy in memory was rebuilt, and the database on the disk may still be sound. So replace the new
+  // record with the previous one from the recovery file.
   if (store !== found) store.keepNotes(healingNote.of(opening.recoveryState.healing));
   const refuse = (): never => {
     throw error;
