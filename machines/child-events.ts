@@ -57,9 +57,11 @@ export type ChildRequest = {
   readonly child: string;
   readonly event: EventObject;
   /**
-   * The texts with which the supervisor refuses the request on the child's behalf. `waits` is used if the
-   * child is not running yet because the node is still recovering its store, and is only the start of the
-   * message. `lost` is used if the child fails before it answers, and is the whole message.
+   * The messages for the operator if the child cannot answer, so that the supervisor has to refuse the
+   * request:
+   * - `waits` is for a child that has not started, because the node is still recovering its store. The
+   *   supervisor adds the rest of the message.
+   * - `lost` is for a child that fails before it answers. It is the complete message.
    */
   readonly words: { readonly waits: string; readonly lost: string };
 };

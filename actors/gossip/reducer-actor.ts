@@ -113,9 +113,10 @@ export class NamedTimers {
   }
 
   /**
-   * Call this for every event before handling it. A result of true means that the event must be skipped: it
-   * came from a timer whose `longerMs` asked for more time, and the timer has been set again. Otherwise, if
-   * the event came from a timer, that timer is cleared.
+   * Call this before handling any event, and skip the event if the result is true.
+   *
+   * When a timer fires, its callback `longerMs` may ask for more time. This function then sets the timer
+   * again and returns true. For any other timer event, it clears the timer and returns false.
    */
   postpones(event: EventObject): boolean {
     const name = this.#names.get(event);

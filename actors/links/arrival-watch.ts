@@ -58,10 +58,12 @@ export function whileAnswering(link: Link, clock: Clock): () => number {
 
 // g[impl gossip.pull]
 /**
- * Like `whileAnswering`, but for a payload that an eager link sends without a request. The returned function
- * extends the wait only while a message is partly received. When the wait ends, the node requests the payload
- * from another peer (a graft). The extensions start short and then double, so on a fast connection they
- * hardly delay that request.
+ * Call this when a payload is expected over an eager link, which sends payloads without being asked. Call the
+ * returned function whenever the wait times out. It returns how many milliseconds longer to wait, or 0 if the
+ * node should now request the payload from another peer (a graft).
+ *
+ * The wait is extended only while a message is partly received. The extensions start short and then double,
+ * so on a fast connection they hardly delay the graft.
  */
 export function whilePushing(link: Link, clock: Clock): () => number {
   const sinceMs = clock.monotonicMs();

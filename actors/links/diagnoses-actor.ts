@@ -94,9 +94,10 @@ export function diagnosesActor(
       const reply = (step: DiagnosisMessage['step'], body: string) =>
         send(signDiagnosis(message, step, body, signer));
       note(message);
-      // A ping has succeeded as soon as the member's first reply (`challenge`) arrives. So end the wait now
-      // with the result `no-app`, which the function `ping` treats as success. The remaining messages of the
-      // diagnosis are still exchanged, so that the nodes on the route can forget about it.
+      // A ping is a diagnosis that only asks whether the member is alive. The member's first reply
+      // (`challenge`) proves that, so the ping ends here. Its result `no-app` looks like a failure, but the
+      // caller treats it as success. The remaining messages of the diagnosis are still exchanged, so that the
+      // nodes on the route can forget about it.
       if (message.step === 'challenge' && message.app === signOfLife)
         settle(message.id, { ok: false, reason: 'no-app' });
       if (message.step === 'open') reply('challenge', random.uuid());

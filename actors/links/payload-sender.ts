@@ -31,9 +31,9 @@ export class PayloadSender {
   // g[impl gossip.one-queued]
   send(wanted: SendVersion): void {
     const held = this.#held;
-    // An older payload may still be waiting to be sent (`held`). The new payload replaces it, so the peer
-    // will never receive it. If the new payload was to be sent as a patch on top of `held`, use the base of
-    // `held` for the patch instead.
+    // Only one payload waits for the link (`held`), and a newer one takes its place. For example, the peer
+    // has version 7, version 8 is waiting, and now version 9 is to be sent as a patch on top of 8. The peer
+    // will never get version 8, so send version 9 as a patch on top of 7.
     if (held !== null && wanted.base === held.hash)
       this.#held = { ...held, seq: wanted.seq, hash: wanted.hash };
     else if (held !== null || this.#parts.link.waitingBytes > 0) this.#held = wanted;

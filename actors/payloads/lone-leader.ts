@@ -86,9 +86,9 @@ export function aloneAfter(
 }
 
 /**
- * Permanently lifts the guard `holding`, which stops a restored or copied leader from publishing before it
- * has heard from a member. This call is not needed after publishing a version, because the guard applies only
- * while the version from the backup or copy is in force.
+ * The guard `holding` stops a restored or copied leader from publishing before it has heard from a member.
+ * This lifts the guard permanently. Publishing a version lifts it too, without this call, because the guard
+ * applies only while the version from the backup or copy is in force.
  */
 export function endHolding(store: GroveStore): void {
   const rollCall = store.note(rollCallNote);

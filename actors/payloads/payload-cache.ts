@@ -127,12 +127,12 @@ export function createPayloadCache(
   }
 
   /**
-   * Finds the base for a patch in the history. The base is not put into the cache, because it would evict
-   * newer payloads.
+   * Reads an older payload from the history, to use it as the base of a patch. It is not put into the cache,
+   * because it would evict newer payloads.
    *
-   * Only a payload in the history may serve as a base, never one that was set aside or that was verified but
-   * not applied. The receiver of a patch assumes that the sender had the base in force too. It relies on the
-   * sender to tell the leader if the base's changes were lost (see `replacedBy`).
+   * The base must come from the history, because a patch also tells its receiver that the sender had the base
+   * in force. The receiver then leaves it to the sender to tell the leader if the base's changes were lost
+   * (see `replacedBy`). So a payload that was set aside, or was verified but never applied, must not be used.
    */
   function findBase({ seq, hash }: VersionId): PatchBase | null {
     const stored = store.payloadAt(seq);

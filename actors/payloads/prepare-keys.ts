@@ -125,9 +125,10 @@ function* prepareOn(
   };
   const sealer = leaderSealer(ports, current, keyAsPlanned, proved);
   let hasSteps = false;
-  // The grove key protects the grove's secrets, and a draft may need two of them. The draft first gives the
-  // current grove key to the members that lack it. Then it replaces the grove key if a former member may know
-  // it (`leavesOut`). Prepare the keys in the same order.
+  // The grove key protects the grove's secrets. A draft first encrypts the current grove key for the members
+  // that lack it. If a former member may know that key (`leavesOut`), the draft then makes a new grove key
+  // and encrypts that one too. This loop prepares the same work in the same order: one pass for the current
+  // key, and a second pass if a new key is needed.
   for (const isRenewed of new Set([false, leavesOut]))
     for (const step of planKeys(current, change, sealer, keysPerTurn, isRenewed)) {
       yield;

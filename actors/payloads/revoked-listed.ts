@@ -44,12 +44,14 @@ export function revokedListed(membersBack: MembersBack | null, payload: Payload)
 
 // g[impl membership.back-guarded]
 /**
- * A grove that was founded from an older version of a former grove may list members that the former grove had
- * revoked. In that case, this refuses a new secret with the guard `revoked-listed`. The leader may know of
- * the revocation itself, or may learn of it from another member's report.
+ * Refuses a new secret while a revoked member is back in the grove (the guard `revoked-listed`). For example,
+ * version 8 of a grove revokes a member, and an operator later founds a new grove from version 7. The new
+ * grove lists that member again.
  *
- * A report does not say which member was revoked. So a report is ignored if the leader has since removed any
- * member or published a new secret. Either action may mean that the operator has dealt with the problem.
+ * The leader may have held version 8 itself. Otherwise it learns of the problem from another member's report,
+ * which does not name the revoked member. The leader then cannot check whether the problem still exists. So
+ * it ignores a report if it has since removed any member or published a new secret. Either action may mean
+ * that the operator has dealt with the problem.
  */
 export function refuseWhileListed(
   { ports: { store }, reportOf }: Needs<'reportOf', 'store'>,

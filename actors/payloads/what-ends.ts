@@ -21,9 +21,9 @@ export function replacedBy(
   next: Payload,
   how: 'published' | 'patched' | 'whole',
 ): PayloadCommit['replaced'] {
-  // If the leader's term is unchanged, check for lost changes only if `next` arrived whole. If `next` arrived
-  // as a patch on top of `current`, the sender must have held `current` too. The sender then tells the leader
-  // if the changes of `current` were lost.
+  // Within one leader's term, only a payload that arrived whole needs this check. If this node published
+  // `next`, it built on `current`. If `next` arrived as a patch on top of `current`, the sender has moved
+  // from `current` to `next` too. It is then the sender's job to tell the leader of any lost changes.
   if (how !== 'whole' && termChainOf(current.payload) === termChainOf(next)) return undefined;
   // If this node is taking over with the recovery key, there is no lost version to report. The operator has
   // deliberately chosen the version to continue from.
@@ -34,11 +34,13 @@ export function replacedBy(
 }
 
 /**
- * Whether any of the added members had been removed before.
+ * Whether a new payload brings back a member that had been removed. `added` has the members that the payload
+ * adds.
  *
- * A node that receives a payload as a patch normally relies on the sender to tell the leader if the previous
- * payload was lost. It must not rely on that if the patch brings a former member back. The sender may be that
- * very member, which would not report that its own removal was lost.
+ * Such a payload may mean that a removal was lost. For example, version 8 removes a member, and then the
+ * leader is restored from a backup that still lists the member. A node that gets the next version as a patch
+ * normally leaves it to the sender to report that version 8 was lost. Here it must not, because the sender
+ * may be the removed member, which gains from keeping quiet.
  */
 export function listsFormerMember(store: GroveStore, added: readonly Member[]): boolean {
   if (added.length === 0) return false;

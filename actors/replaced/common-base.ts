@@ -54,10 +54,10 @@ export function commonBase(store: GroveStore, sides: Sides): CommonBase {
   const later = [turnAfter(store, replaced) ?? current, current].flatMap((payload) =>
     withEarlierTerms(store, replaced, payload),
   );
-  // Suppose that leader A was succeeded by B, and that A later became the leader again. A continued from one
-  // of B's payloads, but dropped B's term from the list `terms`. So A's new payloads do not show where their
-  // history and the history of `replaced` diverged. Find the payload of B from which A continued, and use its
-  // `terms` instead.
+  // Normally the list `terms` in the leader's payloads shows where the two histories diverged. But that list
+  // can lose an entry. For example, B takes over from leader A, and later A takes the grove back and
+  // continues from one of B's payloads. A's new payloads no longer list B's term. So look up the payload from
+  // which A continued (`resumed`), and read the `terms` there.
   const [resumed] = later.flatMap((payload) => {
     const named = branchedFrom(replaced, payload);
     const base = named && payloadOf(store, named);
@@ -115,10 +115,11 @@ function baseByTerms(
   const before = lastShared(replaced, base);
   if (before !== null && before.seq <= named.seq && before.hash !== named.hash)
     return baseByTerms(store, replaced, before, later);
-  // A leader withdraws its standbys' grants by raising the counter `issue` in its payloads. Suppose that the
-  // leader's history raises `issue` right after `base`, while the history of `replaced` goes on from `base`
-  // with the old `issue`. One leader can have signed both only if it was restored from a backup. It is then
-  // unknown where the two histories diverged.
+  // Check for a sign that the leader was restored from a backup. When a leader withdraws its standbys'
+  // grants, it raises the counter `issue` in its payloads. Suppose that `base` is version 7, and the leader's
+  // history raises `issue` in version 8. The history of `replaced` has another version 8 from the same
+  // leader, with the old `issue`. A leader signs two versions 8 only after a restore. The backup may be older
+  // than version 7, so it is unknown where the histories diverged.
   const endsIssue = later.some(
     ({ after, leader_fp }) => after?.hash === named.hash && leader_fp === base.leader_fp,
   );
@@ -153,9 +154,11 @@ function isDatedLater(payload: Payload, replaced: Payload): boolean {
 function baseByDates(store: GroveStore, { replaced, current, rival, ownFromSeq }: Sides): CommonBase {
   const other = rival ?? oldestFrom(store, replaced.seq + 1) ?? current;
   const endedMs = Math.min(createdMs(replaced), createdMs(other));
-  // The leader was restored from a backup, and usually `replaced` was published before that restore. But it
-  // can be the other way round: `replaced` is from after the restore, and the stored history is from before.
-  // The stored dates then do not show which version the backup had, so the result cannot be exact.
+  // A restore from a backup splits the leader's payloads into two branches: those published before the
+  // restore, and those published after it. Usually `replaced` is on the earlier branch, and the stored
+  // history is on the later one. If `replaced` is newer than the stored payload with the same number
+  // (`rival`), it is the other way round. The stored dates then do not show which version the backup had, so
+  // the result cannot be exact.
   let isExact = ownFromSeq !== undefined || rival === null || createdMs(rival) >= createdMs(replaced);
   let aboveSeq = ownFromSeq ?? replaced.seq;
   for (const { signed } of storedVersions(store, aboveSeq)) {

@@ -183,10 +183,12 @@ class ClaimRelay {
       const claim = this.#claims.get(key) ?? this.#open(ours);
       if (claim.dueMs !== null) continue;
       claim.dueMs = this.#nowMs + firstWaitMs;
-      // If it is unclear whether the replaced payload was lost, first ask the peer that sent the newer
-      // payload whether it held the replaced one too. If that peer answers `held`, this node does not tell
-      // the leader. So never ask a peer that is not a member in the replaced payload: it could use that
-      // answer to hide its own removal.
+      // This node may be unable to tell whether the newer payload builds on the replaced one. Before it
+      // involves the leader, it asks the peer that sent the newer payload. If that peer held the replaced
+      // payload too, it answers `held`, and this node leaves the matter to the peer.
+      //
+      // Ask only a peer that is a member in the replaced payload. Any other peer may have been removed by
+      // that payload, and could answer `held` so that the leader never learns of the lost removal.
       if (!ours.left_out && this.#sender !== null && lists(store, ours, this.#sender))
         claim.sender = { fingerprint: this.#sender, isAsked: false };
       this.#wakeIn(firstWaitMs);
@@ -236,9 +238,10 @@ class ClaimRelay {
     }
     const claim = this.#claims.get(keyOf(message));
     if (message.step === 'asked') {
-      // The peer asks whether this node held the replaced payload too. The answer `held` tells the peer that
-      // it need not report the payload to the leader. This node takes over that duty, because the same
-      // payload has been replaced here as well, or soon will be.
+      // This node has sent the peer a payload that replaced the peer's previous one. The peer now asks
+      // whether this node held that previous payload too. If so, this node answers `held`, and the peer does
+      // not report the payload to the leader. One report is enough, and it is now up to this node, where the
+      // same payload has been replaced or soon will be.
       const hasHeld = this.#needs.ports.store.payloadAt(message.seq)?.version.hash === message.hash;
       const isLeftOut = this.#claims.has(keyOf({ ...message, left_out: true }));
       if (hasHeld && !isLeftOut) this.#send(membership, [peer], wordOf(message, 'held'));
@@ -410,9 +413,11 @@ class ClaimRelay {
 }
 
 /**
- * Whether this node has to report this replaced payload to the leader. It has to, unless the record is in the
- * state `claimed`. Such a record is left from a time when this node was the leader. A member told it about
- * the payload but never sent the payload, so this node has nothing to report.
+ * Whether this node has to tell the leader about the replaced payload in this record. That is true in every
+ * state except `claimed`.
+ *
+ * Only a leader writes a `claimed` record, when it has heard of a replaced payload but has not received that
+ * payload yet. If the node stops leading, the record remains, but the node has no payload to report.
  */
 function isToTell({ state }: ReplacedRow): boolean {
   return state !== 'claimed';

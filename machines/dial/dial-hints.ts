@@ -137,9 +137,8 @@ function isNews(
   const hasMoved = row.addresses.some(
     ({ address }) => !before?.addresses.some((known) => known.address === address),
   );
-  // In a small grove, pass on every new address. Also pass on a known address if the member has just
-  // confirmed that it listens there. Until then, this node had only seen that address as the source of an
-  // inbound link.
+  // In a small grove, tell the other peers whenever a member announces a new address. Also tell them when the
+  // member confirms an address that this node had only guessed, from the source of the member's inbound link.
   if (members.length <= peersEntriesMax) return hasMoved || sourcesOf(row) < sourcesOf(before);
   return mayAnswer(row) && (hasMoved || (misses && !mayAnswer(before)));
 }

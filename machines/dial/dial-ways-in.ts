@@ -91,9 +91,10 @@ export function noteStrangers(context: DialContext, member: string, wrong: reado
 }
 
 /**
- * Runs when a member is linked again. Some of its addresses may have become fallback addresses, where this
- * node would ask for the current payload after losing contact with its grove. This makes them ordinary
- * addresses of the member again, until a node with another key answers at one of them.
+ * Runs when this node has a link to a member again. The member's addresses may be on the list of fallback
+ * addresses (`waysIn`), for example because the member was removed for a while. This marks those entries as
+ * belonging to the member. Ordinary dials now cover them, so the node stops using them as a fallback. That
+ * lasts until a node with another key answers there.
  */
 export function noteReturn(
   context: DialContext,
@@ -168,8 +169,9 @@ export function askUnlisted(
 }
 
 /**
- * This node may have asked for the current payload at old addresses, and noted which node answered at each.
- * This turns those notes into rows for the address book. `isWanted` selects the nodes that get a row.
+ * Returns rows for the address book, made from the fallback addresses (`waysIn`) at which a node has
+ * answered. A row pairs such an address with the node that answered there. `isWanted` selects the nodes that
+ * get a row.
  */
 export function rowsOfIntroduced(
   { waysIn }: DialContext,

@@ -105,9 +105,10 @@ function claimOf({ seq, termChain }: PeerGreeted): Pick<VersionId, 'seq' | 'term
 }
 
 /**
- * Whether this node treats the peer as a member. If this node has itself been removed, that is true only of
- * the nodes that it still dials: the members that it knew, or else just the leader. Any other linked peer is
- * treated as a former member.
+ * Whether this node treats the peer as a member, rather than as a former member. Normally the payload in
+ * force decides that. A node that has itself been removed counts only the nodes that it still dials. If the
+ * grove's leader can change, those are the members that it knew before its removal. Otherwise it is only the
+ * leader.
  */
 function isFellow(context: LinkFacts, fingerprint: string): boolean {
   return isListed(membersToDial(context), fingerprint);
@@ -143,12 +144,12 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
     effects.push({ do: 'peer', linkId, event: tellOf(context.peerEntries) });
   }
   // g[impl gossip.suspicion]
-  // This peer may have claimed earlier that this node was removed. By accepting the link now, the peer
-  // normally takes that claim back.
+  // This peer may have claimed earlier that this node was removed. It has now accepted a link, so its claim
+  // is dropped.
   //
-  // The exception is a peer that has a newer payload. Its hello proves nothing, because members also send a
-  // hello to a removed node. If the newer payload lists this node, the claim is cleared when that payload is
-  // applied.
+  // But keep the claim if the peer has a newer payload than this node. That payload may be the removal
+  // itself, and members greet a removed node too, so the hello proves nothing. If the payload turns out to
+  // list this node, the claim is dropped when the payload is applied.
   if (record.ahead !== undefined || !context.revocationReporters.includes(fingerprint))
     return { changes: {}, effects };
   const revocationReporters = context.revocationReporters.filter((reporter) => reporter !== fingerprint);
@@ -177,9 +178,10 @@ const goOnAboveMs = 10_000;
 
 // g[impl terms.numbers]
 /**
- * After a change of leader, a member may have a higher `seq` than the new leader. That happens if the member
- * has applied versions from another leader, which were later discarded. When the new leader links with that
- * member, it republishes its state with a `seq` above the member's.
+ * Makes a new leader publish its state again, with a number above that of a member's version. For example, a
+ * member still holds version 1,020 from a leader that has been replaced, while the current leader is at
+ * version 1,010. When the two link, the leader publishes a version above 1,020, so that the member's numbers
+ * keep rising.
  */
 function goOnAbove(
   { input, membership }: LinkFacts,
@@ -330,9 +332,11 @@ export function endText({ by, code, reason, aborted }: PeerClosed): string {
  */
 export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep {
   const { publishes, membership, input } = context;
-  // While the leader is handing the grove over to this node, ignore claims that this node was removed. This
-  // is safe whether or not the node's permission to lead (its grant) is still valid. A valid grant from a
-  // hand-over outranks the grants of all standbys. With a withdrawn grant, the takeover will lose anyway.
+  // The leader has handed the grove over to this node, which is now taking over. Ignore claims that this node
+  // was removed, so that they do not stop the takeover. That is safe in both possible cases:
+  // - The leader's permission for the hand-over (the grant) is still valid. It then outranks the grant of any
+  //   standby that has taken over in the meantime.
+  // - The leader has withdrawn the grant. The takeover then has no lasting effect anyway.
   const takesHandedOver = publishes && membership?.succession?.next === input.ownFingerprint;
   if (takesHandedOver || !saysRemoved(context, event)) return nothing;
   const reporters = context.revocationReporters.filter((reporter) => reporter !== event.fingerprint);

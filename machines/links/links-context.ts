@@ -194,9 +194,9 @@ export function doubtOf({ recovering }: Pick<LinkRecord, 'recovering'>): Pick<Li
  * Some members may have claimed that this node was removed. Returns the members whose claim still counts once
  * the payload `next` is in force.
  *
- * Normally a new payload that lists this node disproves all of those claims. But a leader's own payload
- * proves nothing, unless it begins a new term. After the leader's own payload, a claim is dropped only if
- * `next` removes the member that made the claim.
+ * Normally a new payload that lists this node disproves all of the claims. But if this node is the leader and
+ * continues its term, it has signed `next` itself, so being listed there proves nothing. The claims then
+ * stay, except those of members that `next` removes.
  */
 export function removalReportersAfter(
   { revocationReporters, membership }: Pick<LinkFacts, 'revocationReporters' | 'membership'>,

@@ -27,9 +27,10 @@ export interface PublisherContext {
    */
   heard: readonly string[];
   /**
-   * The members that have said which version they have, but have recently crashed. The crash may have cost
-   * them a newer payload, so their answers are not reliable. These answers end the publisher's wait for
-   * members only if all other members have answered too.
+   * The members that have said which version they have, but have recently crashed. Such a member may have
+   * lost a newer payload in the crash, so its answer is not reliable. It does not count towards
+   * `publishHearingsMin`, the number of answers that the publisher waits for. It does count when the
+   * publisher checks whether every member has answered.
    */
   recovering: readonly string[];
   /**
@@ -62,9 +63,9 @@ export function hasHeardEnough(context: PublisherContext): boolean {
 }
 
 /**
- * Whether every other member has said which version it has. The answer of a node that is no longer a member
- * is not counted. A node can lose its membership during this wait if the leader was restored from a backup,
- * and a member sends the leader a newer payload that removes the node.
+ * Whether every other member has said which version it has. Only the answers of current members count,
+ * because the list of members can change during the wait. For example, a leader that was restored from a
+ * backup gets a newer payload back, and that payload removes a node that has already answered.
  */
 function hasHeardAll({ members, heard, recovering }: PublisherContext): boolean {
   const reported = [...heard, ...recovering].filter((fingerprint) => isListed(members, fingerprint));
