@@ -21,6 +21,7 @@ import {
   missingValues,
   needsPrepare,
   operationSteps,
+  type ParamMapping,
   planChange,
   prepareWords,
   secretValuesOf,
@@ -107,10 +108,7 @@ async function previewOf(ports: DeployPorts, definition: AppDefinition): Preview
     { ...row, definition, pendingRun: held.pendingRun },
     isLastGood({ ports }, row, after),
   );
-  const named = (mapping: { readonly appParam: string; readonly groveParam: string }) => ({
-    app_param: mapping.appParam,
-    grove_param: mapping.groveParam,
-  });
+  const named = (one: ParamMapping) => ({ app_param: one.appParam, grove_param: one.groveParam });
   return {
     ok: true,
     value: {

@@ -6,8 +6,8 @@
 
 import type { RequestActor } from '../../../node/protocol/types.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
-import type { AppRow, MappingRow, NewOperation, OperationRow } from '../../ports.ts';
-import { type AppAsk, type AppPhase, isUnderWay } from '../rules/index.ts';
+import type { AppRow, NewOperation, OperationRow } from '../../ports.ts';
+import { type AppAsk, type AppPhase, isUnderWay, type ParamMapping } from '../rules/index.ts';
 
 // g[impl actuation.actor]
 /** The actor that is recorded for a change by the grove. */
@@ -18,7 +18,7 @@ export function groveActor(groveId: string, seq: number): RequestActor {
 export function mappingEvent(
   type: 'grove.mapping-created' | 'grove.mapping-removed',
   app: string,
-  { appParam, groveParam }: Pick<MappingRow, 'appParam' | 'groveParam'>,
+  { appParam, groveParam }: ParamMapping,
   actor: RequestActor | undefined,
 ): DeployEvent {
   return { type, app, app_param: appParam, grove_param: groveParam, ...(actor && { actor }) };
@@ -68,7 +68,7 @@ export function operationFinished(row: OperationRow, ending: OperationEnding): D
 
 /** One `grove.param-applied` for each param of the operation that follows a grove param. */
 export function paramsApplied(
-  mappings: readonly { readonly appParam: string; readonly groveParam: string }[],
+  mappings: readonly ParamMapping[],
   { app, changes, actor }: OperationRow,
 ): DeployEvent[] {
   return changes.flatMap(({ name, seq }): DeployEvent[] => {

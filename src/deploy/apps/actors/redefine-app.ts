@@ -16,6 +16,7 @@ import {
   type HeldApp,
   mappingsMax,
   nestedTargets,
+  type ParamMapping,
   sharedTargets,
 } from '../rules/index.ts';
 import { readApp } from './app-values.ts';
@@ -149,7 +150,7 @@ function droppedValues(
 function firstValue(
   parts: RedefineNeeds,
   app: string,
-  { appParam, groveParam }: { readonly appParam: string; readonly groveParam: string },
+  { appParam, groveParam }: ParamMapping,
 ): PendingMapping[] {
   const row = parts.ports.store.apps.groveParam(groveParam);
   if (row === null) return [];

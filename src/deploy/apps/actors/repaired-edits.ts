@@ -5,7 +5,7 @@
  */
 import { declareNote, type GroveStore } from '../../../node/ports/index.ts';
 import { isRecentRepair, listedAppsMax, type Repair, type SomeFiles } from '../../../node/protocol/index.ts';
-import type { Comparison } from '../../ports.ts';
+import type { ComparedFile, Comparison } from '../../ports.ts';
 
 /** For each app, the last repair of a hand edit. The newest first. */
 export const repairsNote = declareNote<readonly Repair[]>('repairs', []);
@@ -45,12 +45,7 @@ export class RepairedEdits {
   }
 }
 
-function differencesOf({
-  target,
-  isKnown,
-  outcome,
-  edits,
-}: Comparison['files'][number]): NonNullable<typeof edits> {
+function differencesOf({ target, isKnown, outcome, edits }: ComparedFile): NonNullable<typeof edits> {
   if (edits !== undefined) return edits;
   if (!isKnown || !outcome.ok || outcome.result.state === 'same' || !outcome.result.byOthers) return {};
   const file = { path: target, count: 1 };

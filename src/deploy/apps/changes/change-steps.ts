@@ -4,6 +4,7 @@ import { encodeBase64 } from '../../../node/protocol/index.ts';
 import type {
   ActionOutcome,
   ChangeRequest,
+  ComparedFile,
   CompareRequest,
   Comparison,
   ConfirmRequest,
@@ -41,8 +42,6 @@ import {
   writeJournal,
 } from './task-journal.ts';
 import { type Ending, outcomeOfAction, plainNews, type Steps, type TaskRun, wait } from './task-run.ts';
-
-type ComparedFile = Comparison['files'][number];
 
 // g[impl apps.prepare]
 export function* prepare(run: TaskRun, isLastGood = false): Ending {

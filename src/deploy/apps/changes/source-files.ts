@@ -8,7 +8,7 @@ import { blocksOfFile } from '../../files/rules/manifest.ts';
 import type {
   ActionOutcome,
   ChangeFailure,
-  Comparison,
+  ComparedFile,
   EarlierFile,
   FileComparison,
   FileOwner,
@@ -235,7 +235,7 @@ export function* compareCopies(
   run: TaskRun,
   render: AppRender,
   unlisted: ChangeFailure | null,
-): Steps<Comparison['files'][number]> {
+): Steps<ComparedFile> {
   const answer = (outcome: ActionOutcome<FileComparison>) => ({
     target: render.target,
     isKnown: true,

@@ -12,11 +12,6 @@ const lookMs = 1_000;
 const partingMs = 2_000;
 const partingLookMs = 50;
 
-interface FirstProcess {
-  /** Sends SIGTERM to all other processes of the container and waits a short time for them. */
-  close(): Promise<void>;
-}
-
 interface FirstProcessOptions {
   readonly clock: Clock;
   readonly log: NodeLog;
@@ -25,7 +20,7 @@ interface FirstProcessOptions {
 }
 
 /** Null for any other process. */
-export function beFirstProcess(options: FirstProcessOptions): FirstProcess | null {
+export function beFirstProcess(options: FirstProcessOptions) {
   if (process.pid !== 1) return null;
   const { clock, log, isOwnChild } = options;
   const calls = systemCalls();
@@ -45,6 +40,7 @@ export function beFirstProcess(options: FirstProcessOptions): FirstProcess | nul
   look();
 
   return {
+    /** Sends SIGTERM to all other processes of the container and waits a short time for them. */
     close: async () => {
       clock.clearTimeout(timer);
       const until = clock.monotonicMs() + partingMs;

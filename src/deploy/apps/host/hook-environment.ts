@@ -7,7 +7,7 @@ import { unescape as percentDecoded } from 'node:querystring';
 import { searchPathDefault } from '../rules/index.ts';
 
 export type Environment = { readonly [name: string]: string | undefined };
-type Variables = { readonly [name: string]: string };
+export type Variables = { readonly [name: string]: string };
 
 const passedOn = ['PATH', 'HOME', 'USER', 'LOGNAME', 'LANG', 'LC_ALL', 'TZ', 'TMPDIR'] as const;
 const variableCharactersMax = 4_096;

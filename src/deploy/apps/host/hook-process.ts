@@ -8,6 +8,7 @@ import type { Clock } from '../../../node/ports/index.ts';
 import { postponeCollection } from '../../../support/heap/index.ts';
 import type { HookEnd, HookHandler, HookRun } from '../../ports.ts';
 import { hookDrainMs, hookKillGraceMs, hookOutputBytesMax } from '../rules/index.ts';
+import type { Variables } from './hook-environment.ts';
 import { openInputFile } from './hook-input-file.ts';
 import { HookOutput, mappingLines } from './hook-output.ts';
 import { killMarked, signalQuietly } from './leftover-processes.ts';
@@ -22,7 +23,7 @@ const readPauseMs = 50;
 
 interface HookProcessOptions {
   readonly clock: Clock;
-  readonly environment: { readonly [name: string]: string };
+  readonly environment: Variables;
   /** The id of the command's `user`, to which the program switches after its start. */
   readonly uid?: number | undefined;
   /** A file system in memory, for standard input. */

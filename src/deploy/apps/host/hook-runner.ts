@@ -1,7 +1,13 @@
 /** The daemon's hook runner: child processes behind the port. */
 import type { Clock } from '../../../node/ports/index.ts';
 import type { HookHandler, HookRun, HookRunner } from '../../ports.ts';
-import { type Environment, proxySecrets, proxyVariables, scrubEnvironment } from './hook-environment.ts';
+import {
+  type Environment,
+  proxySecrets,
+  proxyVariables,
+  scrubEnvironment,
+  type Variables,
+} from './hook-environment.ts';
 import { memoryDirectoryDefault } from './hook-input-file.ts';
 import { HookProcess } from './hook-process.ts';
 import { killMarked, markOfRun, runVariable } from './leftover-processes.ts';
@@ -20,7 +26,7 @@ export interface HookRunnerOptions {
   /** A file system in memory, where standard input may lie; anywhere else it is a socket. */
   readonly memoryDirectory?: string;
   /** What every command finds besides: how it reaches this node. */
-  readonly added?: { readonly [name: string]: string };
+  readonly added?: Variables;
 }
 
 export interface ProcessRunner extends HookRunner {

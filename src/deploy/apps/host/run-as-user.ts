@@ -5,11 +5,12 @@
  */
 import { findAccount } from '../../../support/files/index.ts';
 import type { HookRun, HookStartFailure } from '../../ports.ts';
+import type { Variables } from './hook-environment.ts';
 import { missingPart } from './start-failure.ts';
 
 interface Launch {
   readonly run: HookRun;
-  readonly environment: { readonly [name: string]: string };
+  readonly environment: Variables;
   /** The id of the command's `user`. */
   readonly uid?: number;
 }

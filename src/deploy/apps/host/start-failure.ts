@@ -5,14 +5,12 @@ import { errorText, printable } from '../../../node/protocol/index.ts';
 import { errorCode, orElse } from '../../../support/files/index.ts';
 import type { HookRun, HookStartFailure } from '../../ports.ts';
 import { hookRunIdPattern, hookStartBytesMax, hookStartStringBytesMax } from '../rules/index.ts';
+import type { Variables } from './hook-environment.ts';
 
 const shownCharactersMax = 256;
 
 /** What is wrong with a run before the system is asked; null when nothing is. */
-export function refuseRun(
-  run: HookRun,
-  environment: { readonly [name: string]: string },
-): HookStartFailure | null {
+export function refuseRun(run: HookRun, environment: Variables): HookStartFailure | null {
   const { command } = run;
   if (command[0] === undefined || command[0] === '')
     return { kind: 'bad_command', message: 'the command is empty: name a program' };

@@ -9,15 +9,13 @@ import { resolve } from 'node:path';
 import { orElse } from '../../../support/files/index.ts';
 import { isTimeZone, utcOffsetMs } from '../../../support/text/index.ts';
 import { readZoneFile, readZoneRule, type UtcOffset } from '../rules/index.ts';
+import type { Environment } from './hook-environment.ts';
 
 const zonesDirectory = '/usr/share/zoneinfo';
 const zoneBytesMax = 65_536;
 
 // g[impl window.clock]
-export function systemTimeZone(
-  { TZ, TZDIR }: { readonly [name: string]: string | undefined },
-  ownFile = '/etc/localtime',
-): UtcOffset {
+export function systemTimeZone({ TZ, TZDIR }: Environment, ownFile = '/etc/localtime'): UtcOffset {
   const directory = TZDIR || zonesDirectory;
   const name = TZ?.replace(/^:/, '') ?? ownFile;
   // An image without any zone files can only mean Node's zone of that name.

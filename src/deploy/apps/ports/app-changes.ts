@@ -214,17 +214,19 @@ export interface ChangeHandler {
   done(outcome: ChangeOutcome): void;
 }
 
+export interface ComparedFile {
+  readonly target: string;
+  /** The file was written for this app, or found right, at some time. */
+  readonly isKnown: boolean;
+  /** A repair would leave all differing files of this source as they are. */
+  readonly staysDifferent?: boolean;
+  /** Of a source: its placed files that somebody has changed, and those that are gone. */
+  readonly edits?: { readonly edited?: SomeFiles; readonly missing?: SomeFiles };
+  readonly outcome: ActionOutcome<FileComparison>;
+}
+
 export interface Comparison {
-  readonly files: readonly {
-    readonly target: string;
-    /** The file was written for this app, or found right, at some time. */
-    readonly isKnown: boolean;
-    /** A repair would leave all differing files of this source as they are. */
-    readonly staysDifferent?: boolean;
-    /** Of a source: its placed files that somebody has changed, and those that are gone. */
-    readonly edits?: { readonly edited?: SomeFiles; readonly missing?: SomeFiles };
-    readonly outcome: ActionOutcome<FileComparison>;
-  }[];
+  readonly files: readonly ComparedFile[];
   /** Null for an app that keeps no unit running. */
   readonly unit: { readonly name: string; readonly standing: UnitRunState } | null;
   /**

@@ -5,7 +5,7 @@
  */
 
 import type { Param, RequestActor } from '../../../node/protocol/types.ts';
-import type { AppDefinition, AppStepName, PendingRunReason } from '../rules/app-types.ts';
+import type { AppDefinition, AppStepName, ParamMapping, PendingRunReason } from '../rules/app-types.ts';
 import type { AppFacts, AppPlan, PhaseChange } from '../rules/index.ts';
 import type { AssignmentStore } from './signed-apps.ts';
 
@@ -85,10 +85,8 @@ export interface AppParamRow {
   readonly generation: number;
 }
 
-export interface MappingRow {
+export interface MappingRow extends ParamMapping {
   readonly app: string;
-  readonly appParam: string;
-  readonly groveParam: string;
   /** Number of the payload whose value the param has. */
   readonly appliedSeq: number | null;
   /** Number of the newest payload with a value that the param still has to take; null when none waits. */
@@ -189,7 +187,7 @@ export interface AppRedefinition {
   readonly dropped: readonly string[];
   readonly unmapped: readonly string[];
   /** Mappings that follow from the next change of their grove param on, unless `progress` names them. */
-  readonly mapped: readonly { readonly appParam: string; readonly groveParam: string }[];
+  readonly mapped: readonly ParamMapping[];
 }
 
 /** No interface: the declarations of other files could not name one that is not exported. */

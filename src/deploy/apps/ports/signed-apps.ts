@@ -3,7 +3,7 @@
  */
 
 import type { ReportedSigners, Result } from '../../../node/protocol/index.ts';
-import type { AppDefinition } from '../rules/app-types.ts';
+import type { AppDefinition, NamedValue } from '../rules/app-types.ts';
 
 export interface OfferRefusal {
   /** The code of the member's problem. */
@@ -108,11 +108,7 @@ export interface AssignmentStore {
   of(app: string): Assignment | null;
   noteAnswer(text: AssignedText, answer: OfferAnswer | 'equal'): void;
   /** Creates the app with these values in place of its left ones. Its first run is due. */
-  begin(
-    definition: AppDefinition,
-    values: readonly { name: string; value: string | null }[],
-    at: string,
-  ): void;
+  begin(definition: AppDefinition, values: readonly NamedValue[], at: string): void;
   /**
    * Puts an equal signed definition in place of the app's own, and of a last good one that is given. Nothing
    * has to run.

@@ -21,7 +21,9 @@ import type {
   AppParam,
   AppValues,
   HookReason,
+  NamedValue,
   ParamChange,
+  ParamMapping,
   PendingRunReason,
 } from './app-types.ts';
 import { operationSteps } from './operation-steps.ts';
@@ -49,11 +51,7 @@ export interface HeldApp
   readonly isUnwritten?: boolean;
   /** Of params that were ever set. */
   readonly values: { readonly [name: string]: HeldValue };
-  readonly mappings: readonly {
-    readonly appParam: string;
-    readonly groveParam: string;
-    readonly appliedSeq: number | null;
-  }[];
+  readonly mappings: readonly (ParamMapping & { readonly appliedSeq: number | null })[];
 }
 
 /** The value of a grove param for an app. */
@@ -65,9 +63,7 @@ export interface GroveValue extends Param {
 }
 
 /** A bound param whose grove param changed; null: it is unset now. */
-export interface WaitingValue {
-  readonly appParam: string;
-  readonly groveParam: string;
+export interface WaitingValue extends ParamMapping {
   readonly pendingSeq: number;
   readonly groveValue: GroveValue | null;
 }
@@ -87,9 +83,9 @@ export type AppRequestChange =
 /** The decided change of an app: what is stored, and what has to run afterwards. */
 export interface AppPlan {
   /** A new mapping, to be followed from `progress`. */
-  readonly map: { readonly appParam: string; readonly groveParam: string } | null;
+  readonly map: ParamMapping | null;
   /** Values that differ from those held. */
-  readonly values: readonly { readonly name: string; readonly value: string | null }[];
+  readonly values: readonly NamedValue[];
   readonly generation: number;
   /** Nothing has to run, so the current values count as delivered to the app. */
   readonly isApplied: boolean;
@@ -110,9 +106,7 @@ interface PlannedRun {
 }
 
 /** One value to set, and what asked for it. */
-interface WantedValue {
-  readonly name: string;
-  readonly value: string | null;
+interface WantedValue extends NamedValue {
   readonly seq: number | null;
 }
 
@@ -338,11 +332,7 @@ function waitingProblem(definition: AppDefinition, waiting: WaitingValue): strin
 }
 
 /** The app with new values, which its command has not received yet. */
-export function withValues(
-  app: HeldApp,
-  values: readonly Pick<WantedValue, 'name' | 'value'>[],
-  generation: number,
-): HeldApp {
+export function withValues(app: HeldApp, values: readonly NamedValue[], generation: number): HeldApp {
   const changed = values.map(({ name, value }) => {
     return [name, { value, appliedValue: app.values[name]?.appliedValue ?? null, generation }] as const;
   });

@@ -8,7 +8,7 @@ import { appFields, fieldDefaults, fieldsWith, writtenName } from './app-fields.
 import { type AppFacts, hasPrepare, isUnderWay, prepareMark } from './app-phase.ts';
 import { effectiveValues, type HeldApp, type HeldValue } from './app-plan.ts';
 import { appValueProblem } from './app-safety.ts';
-import type { AppDefinition, AppValues, PendingRunReason } from './app-types.ts';
+import type { AppDefinition, AppValues, ParamMapping, PendingRunReason } from './app-types.ts';
 
 export interface DefinitionChange {
   /** The fields of the definition that differ, by their names in a file. */
@@ -20,8 +20,8 @@ export interface DefinitionChange {
   readonly dropped: readonly string[];
   /** Values of dropped params that stay, to be sealed or stored in plain text as the new definition says. */
   readonly stored: readonly { readonly name: string; readonly value: string }[];
-  readonly unmapped: readonly { readonly appParam: string; readonly groveParam: string }[];
-  readonly mapped: readonly { readonly appParam: string; readonly groveParam: string }[];
+  readonly unmapped: readonly ParamMapping[];
+  readonly mapped: readonly ParamMapping[];
   readonly pendingRun: PendingRunReason | null;
 }
 
