@@ -201,7 +201,6 @@ export function operations(store: () => DeployStore): void {
         lastError: 'exited with 3',
         step: null,
         exitCode: 3,
-        isUndone: false,
       },
     ]);
     expect(store().apps.untoldApps()).toEqual(['web']);

@@ -6,6 +6,7 @@ import { storeFailureOf, whenStoreFails } from '../../../../actors/store-failure
 import { assert } from '../../../node/protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type {
+  AnnouncedStep,
   AppRow,
   ChangeHandler,
   ChangeOutcome,
@@ -297,7 +298,7 @@ function beginOperation(
   const noteExit = () =>
     storeFailureOf(() => store.apps.noteExit(operation.id, endsWithCommand(needs, row, operation)));
   let hasExitedWell = false;
-  let step: 'migrate' | 'command' | 'restart' | null = null;
+  let step: AnnouncedStep | null = null;
   let stepBegunMs = startedMs;
   let isCancelled = false;
   // Noted before the next step, which may end the node.

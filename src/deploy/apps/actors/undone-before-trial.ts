@@ -3,12 +3,11 @@
  * for the time of a trial, the last good copy has the digest of that state and the cause of its undo.
  */
 
-import { utf8Bytes } from '../../../node/protocol/index.ts';
+import { sha256Hex, utf8Bytes } from '../../../node/protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { AppRow } from '../../ports.ts';
 import {
   type AppFailure,
-  contentDigest,
   definitionParam,
   definitionText,
   effectiveValues,
@@ -57,7 +56,7 @@ export function causeBeforeTrial(
 }
 
 function digestOf({ definition: { signed: _signed, ...definition }, values }: HeldApp): string {
-  return contentDigest(
+  return sha256Hex(
     utf8Bytes(definitionText(definition) + JSON.stringify(effectiveValues(definition, values))),
   );
 }

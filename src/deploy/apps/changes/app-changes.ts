@@ -29,12 +29,7 @@ export function createAppChanges(parts: AppChangesParts): ClosableChanges {
     steps: (run: TaskRun) => Ending,
     queueName = request.definition.name,
   ): RunningTask {
-    const run = new TaskRun(
-      partsFor(request),
-      request,
-      (step) => handler.begins?.(step) ?? null,
-      () => handler.commandSucceeded?.(),
-    );
+    const run = new TaskRun(partsFor(request), request, handler);
     const queue = queues.get(queueName) ?? [];
     let isCancelled = false;
     const task = {

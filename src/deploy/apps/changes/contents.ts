@@ -1,8 +1,8 @@
 /** Compares contents, whether they are bytes in memory or the hashes of blocks. */
 
+import { sha256Hex } from '../../../node/protocol/index.ts';
 import { fileBlockBytes } from '../../files/rules/manifest.ts';
 import type { AppContent, FileRights } from '../../ports.ts';
-import { contentDigest } from '../rules/index.ts';
 
 export function hasSameBytes(one: AppContent, other: AppContent): boolean {
   if ('bytes' in one && 'bytes' in other)
@@ -44,12 +44,12 @@ export function isSameWrite(one: string, other: string): boolean {
 
 /** For the ledger. A file of up to one block has the same digest in both forms. */
 export function digestOf(content: AppContent): string {
-  if ('bytes' in content) return contentDigest(content.bytes);
+  if ('bytes' in content) return sha256Hex(content.bytes);
   if (content.link !== undefined) return `link ${content.link}`;
-  const [first = contentDigest(new Uint8Array()), second] = content.blocks;
+  const [first = sha256Hex(new Uint8Array()), second] = content.blocks;
   return second === undefined
     ? first
-    : `blocks ${contentDigest(new TextEncoder().encode(content.blocks.join()))}`;
+    : `blocks ${sha256Hex(new TextEncoder().encode(content.blocks.join()))}`;
 }
 
 /** The text of a symbolic link. */
@@ -60,6 +60,6 @@ export function linkTargetOf(content: AppContent | null | undefined): string | u
 function hashesOf(content: AppContent): readonly string[] {
   if ('blocks' in content) return content.blocks;
   return Array.from({ length: Math.ceil(content.bytes.length / fileBlockBytes) }, (_, index) =>
-    contentDigest(content.bytes.subarray(index * fileBlockBytes, (index + 1) * fileBlockBytes)),
+    sha256Hex(content.bytes.subarray(index * fileBlockBytes, (index + 1) * fileBlockBytes)),
   );
 }

@@ -42,7 +42,7 @@ export function refuseFormerOwners(run: TaskRun, { isConfirmed }: ChangeRequest)
  * in them.
  */
 export function formerOwnerAbove(run: TaskRun, copy: Pick<Copy, 'render' | 'target'>) {
-  for (const { target, owner, uid } of run.formerOwners) {
+  for (const { target, owner, uid } of run.task.formerOwners ?? []) {
     if (owner === copy.render.owner || !copy.target.startsWith(target)) continue;
     for (const path of directoriesOf(run, [copy])) {
       const entry = run.copies.entryAt(path);

@@ -7,11 +7,10 @@
  * after a power cut.
  */
 
-import { printable } from '../../../node/protocol/index.ts';
+import { printable, sha256Hex } from '../../../node/protocol/index.ts';
 import { blocksOfSource } from '../../files/rules/manifest.ts';
 import type { HookEnd, StagedCopy } from '../../ports.ts';
 import {
-  contentDigest,
   findPackage,
   isCarriedPackage,
   type KnownPackage,
@@ -304,7 +303,7 @@ function* runDpkg(job: Installation, command: readonly string[]): Attempt {
 }
 
 function markOf({ definition }: TaskRun): string {
-  return contentDigest(new TextEncoder().encode(prepareMark(definition)));
+  return sha256Hex(new TextEncoder().encode(prepareMark(definition)));
 }
 
 /** Why the steps that apt has simulated must not run; null when they may. */

@@ -6,6 +6,7 @@
  * stored and flushed before the first file is replaced.
  */
 
+import { sha256Hex } from '../../../node/protocol/index.ts';
 import { blocksOfFile, type Manifest, type ObjectRef, readManifest } from '../../files/rules/manifest.ts';
 import type {
   ActionOutcome,
@@ -15,7 +16,7 @@ import type {
   JournalEntry,
   StagedCopy,
 } from '../../ports.ts';
-import { contentDigest, neededSources, pinnedSource, tryLaterExitCode } from '../rules/index.ts';
+import { neededSources, pinnedSource, tryLaterExitCode } from '../rules/index.ts';
 import { type Ending, failureOfStep, outcomeOfAction, type Steps, type TaskRun, wait } from './task-run.ts';
 
 /**
@@ -37,7 +38,7 @@ export function* manifestOf(
   if (run.parts.copiesOf === undefined) return refused('cannot be placed by this node');
   const stored = yield* readStored(run, source);
   const bytes = stored ?? (yield* run.readObject(source.sha256));
-  if (bytes === null || (stored === null && contentDigest(bytes) !== source.sha256)) return lacks(run, path);
+  if (bytes === null || (stored === null && sha256Hex(bytes) !== source.sha256)) return lacks(run, path);
   const read = readManifest(bytes);
   if (!read.ok) return refused(read.reason);
   return read.value.kind === kind
@@ -143,7 +144,7 @@ export function* collect(
     kept.add(source.sha256);
     for (const block of read?.ok ? read.value.files.flatMap(({ blocks }) => blocks) : []) kept.add(block);
   }
-  const uncollected = run.keepsObjects ? null : yield* keepOnly(run, kept);
+  const uncollected = run.task.keepsObjects ? null : yield* keepOnly(run, kept);
   // The record comes second, because a full disk may have room for it only then.
   run.remark(uncollected ?? (role === 'good' ? noteInRecord(run, { good: own }) : null));
 }

@@ -7,6 +7,7 @@ import { assert, errorText, type FileNotice, type SomeFiles } from '../../../nod
 import type {
   ActionFailure,
   ActionOutcome,
+  AnnouncedStep,
   AppActions,
   AppCopies,
   AppFileRow,
@@ -56,7 +57,7 @@ import { TaskLedger } from './task-ledger.ts';
 
 const showTimeoutMs = 10_000;
 
-type Begins = Required<ChangeHandler>['begins'];
+type StepListener = Omit<ChangeHandler, 'done'>;
 type BeforeRestart = (run: TaskRun) => Ending;
 
 export interface AppChangesParts {
@@ -147,9 +148,8 @@ export interface TaskProgress extends StepProgress {
 export class TaskRun {
   readonly parts: AppChangesParts;
   readonly definition: AppDefinition;
+  readonly task: AppTask;
   readonly filesOfOthers: readonly string[];
-  readonly formerOwners: NonNullable<AppTask['formerOwners']>;
-  readonly keepsObjects: boolean;
   readonly ledger: TaskLedger;
   /**
    * By target: the files of the definition's sources. Null until `source-files.ts` has read their manifests.
@@ -182,9 +182,7 @@ export class TaskRun {
   isPackageBroken = false;
   /** Part of the task's outcome. Written by `package-changes.ts`. */
   notUndone: string | null = null;
-  readonly #task: AppTask;
-  readonly #begins: Begins;
-  readonly #commandSucceeded: () => void;
+  readonly #listener: StepListener;
   #secrets: readonly string[] | null;
   #isTouched = false;
   #copies: AppCopies | undefined;
@@ -199,22 +197,14 @@ export class TaskRun {
   /** Cancels the program that runs now, and lets the steps go on without it. */
   #abandon: (() => void) | null = null;
 
-  constructor(
-    parts: AppChangesParts,
-    task: AppTask,
-    begins: Begins = () => null,
-    commandSucceeded = () => {},
-  ) {
+  constructor(parts: AppChangesParts, task: AppTask, listener: StepListener = {}) {
     const { definition } = task;
     this.parts = parts;
-    this.#task = task;
+    this.task = task;
     this.definition = definition;
     this.filesOfOthers = task.filesOfOthers ?? [];
-    this.formerOwners = task.formerOwners ?? [];
-    this.keepsObjects = task.keepsObjects === true;
     this.#secrets = definition.params.some(({ secret }) => secret) ? null : (task.knownSecrets ?? []);
-    this.#begins = begins;
-    this.#commandSucceeded = commandSucceeded;
+    this.#listener = listener;
     // Only signed apps have a ledger.
     this.ledger = new TaskLedger(definition.signed && parts.ledger, definition.name, (use) =>
       this.withNotes(use),
@@ -252,7 +242,7 @@ export class TaskRun {
 
   /** The unverified bytes of an object. Null when the node lacks it, or the task has been stopped. */
   *readObject(sha256: string): Steps<Uint8Array | null> {
-    const read = this.#task.readObject;
+    const read = this.task.readObject;
     if (read === undefined || this.#isStopped) return null;
     return yield* wait<Uint8Array | null>((resume) => {
       const end = (bytes: Uint8Array | null = null) => {
@@ -280,7 +270,7 @@ export class TaskRun {
   }
 
   get runIds(): readonly string[] {
-    return runIdsOf(this.#task);
+    return runIdsOf(this.task);
   }
 
   /** The failure of a step that is not begun because the task was stopped; null while it goes on. */
@@ -290,7 +280,7 @@ export class TaskRun {
 
   /** From now on these values are hidden in the output of commands and in copies of files. */
   noteSecrets(news: HookNews): HookNews {
-    this.#secrets = [...(this.secrets ?? this.#task.knownSecrets ?? []), ...secretsIn(this.definition, news)];
+    this.#secrets = [...(this.secrets ?? this.task.knownSecrets ?? []), ...secretsIn(this.definition, news)];
     return news;
   }
 
@@ -386,8 +376,8 @@ export class TaskRun {
    * Returns a failure if the step must not begin. `announced`: the step's name for the handler, which may
    * object.
    */
-  #begin(step: AppStepName, announced: Parameters<Begins>[0] | null): ChangeFailure | null {
-    const refusal = this.stopped(step)?.message ?? (announced && this.#begins(announced));
+  #begin(step: AppStepName, announced: AnnouncedStep | null): ChangeFailure | null {
+    const refusal = this.stopped(step)?.message ?? (announced && this.#listener.begins?.(announced));
     if (typeof refusal === 'string') return { step, message: refusal };
     this.touch();
     return null;
@@ -417,7 +407,7 @@ export class TaskRun {
   *tellFirstUndo(command: AppCommand, news: HookNews, progress: TaskProgress): Ending {
     const unloaded = this.#hasNewUnit({ isAfterFailure: true }) ? yield* this.#reloadUnits(null) : null;
     if (unloaded !== null) return unloaded;
-    const refusal = this.#begins('command');
+    const refusal = this.#listener.begins?.('command');
     if (typeof refusal === 'string') return { step: 'undo', message: refusal };
     this.touch();
     return yield* this.changeMachine('undo', command, { ...news, operation: 'on_first_undo' }, progress);
@@ -435,7 +425,7 @@ export class TaskRun {
   ): Ending {
     const what = news.operation;
     const failure = isCommandDone ? null : yield* this.command(step, command, news, what);
-    if (failure === null) this.#commandSucceeded();
+    if (failure === null) this.#listener.commandSucceeded?.();
     return failure ?? (yield* this.flush(step, what, command.timeout_ms));
   }
 
@@ -446,7 +436,7 @@ export class TaskRun {
     const timeoutMs = runsOnce ? flushTimeoutMs : stepTimeoutMs;
     // Also after a stop: a command that has succeeded all the same must not run again.
     const flushed = yield* this.#cancellable<ActionOutcome<null>>((resume) =>
-      this.parts.actions.flushDisks({ id: this.#task.id, timeoutMs }, resume),
+      this.parts.actions.flushDisks({ id: this.task.id, timeoutMs }, resume),
     );
     if (flushed === null) return { step, message: stoppedMessage };
     if (flushed.ok) return null;
@@ -500,7 +490,7 @@ export class TaskRun {
     const { command, timeout_ms, working_directory, proxy, user } = asked;
     const ofValues = news.operation === 'diagnose' ? [] : secretsIn(this.definition, news);
     const end = yield* this.execute({
-      id: step === 'check' ? `${this.#task.id}-check` : this.#task.id,
+      id: step === 'check' ? `${this.task.id}-check` : this.task.id,
       command,
       environment: hookEnvironment(news),
       stdin: new TextEncoder().encode(hookInput(news)),
@@ -528,13 +518,13 @@ export class TaskRun {
     program: Pick<HookRun, 'command' | 'timeoutMs'> & Partial<HookRun>,
   ): Steps<HookEnd | HookStartFailure | typeof stoppedProgram> {
     const run = {
-      id: this.#task.id,
+      id: this.task.id,
       environment: {},
       stdin: new Uint8Array(),
       workingDirectory: null,
       ...(this.definition.user === undefined ? {} : { umask: systemUmask }),
       ...program,
-      secrets: [...(this.secrets ?? this.#task.knownSecrets ?? []), ...(program.secrets ?? [])],
+      secrets: [...(this.secrets ?? this.task.knownSecrets ?? []), ...(program.secrets ?? [])],
     };
     const end = yield* this.#program<HookEnd | HookStartFailure>((resume) =>
       this.parts.runner.run(run, { started: () => {}, cannotStart: resume, ended: resume }),
@@ -546,7 +536,7 @@ export class TaskRun {
   *unit(remembers: boolean): Steps<UnitRunState> {
     const unit = runningUnit(this.definition);
     if (unit === null) return 'unknown';
-    const request = { id: `${this.#task.id}-unit`, unit, wasRunning: this.known(unit) !== null };
+    const request = { id: `${this.task.id}-unit`, unit, wasRunning: this.known(unit) !== null };
     const outcome = yield* this.#act(this.parts.actions.compareUnit, request);
     const runState = outcome?.ok === true ? outcome.result : 'unknown';
     if (remembers && runState === 'runs' && !request.wasRunning)
@@ -556,7 +546,7 @@ export class TaskRun {
 
   /** Stops the units whose files are about to be deleted. */
   *stopUnits(files: readonly string[]): Ending {
-    const outcome = yield* this.#act(this.parts.actions.stopUnits, { id: `${this.#task.id}-restart`, files });
+    const outcome = yield* this.#act(this.parts.actions.stopUnits, { id: `${this.task.id}-restart`, files });
     // A stop that failed or was cut short may have ended a service too.
     if (outcome?.ok !== true || outcome.result.length > 0) this.touch();
     return outcome === null
@@ -577,7 +567,7 @@ export class TaskRun {
   *invocation(): Steps<string | null> {
     const { restart } = this.definition;
     if (restart === null) return null;
-    const request = { id: `${this.#task.id}-unit`, unit: restart.unit };
+    const request = { id: `${this.task.id}-unit`, unit: restart.unit };
     const outcome = yield* this.#act(this.parts.actions.unitInvocation, request);
     return outcome?.ok === true ? outcome.result : null;
   }
@@ -630,7 +620,7 @@ export class TaskRun {
    * a clock can be wrong.
    */
   *#reloadUnits(unit: string | null): Ending {
-    const request = { id: `${this.#task.id}-restart`, unit };
+    const request = { id: `${this.task.id}-restart`, unit };
     const outcome = yield* this.#act(this.parts.actions.reloadUnits, request);
     if (outcome === null) return { step: 'restart', message: stoppedMessage };
     if (outcome.ok || unit === null || outcome.failure.mayLackRights !== true)
@@ -648,7 +638,7 @@ export class TaskRun {
     // A process that only reloads keeps the command line and the variables of its earlier unit.
     const restart =
       hasNewUnit && asked.action === 'reload-or-restart' ? { ...asked, action: 'restart' as const } : asked;
-    const request = { id: `${this.#task.id}-restart`, restart };
+    const request = { id: `${this.task.id}-restart`, restart };
     const outcome = yield* this.#act(this.parts.actions.restartUnit, request);
     if (outcome === null) return { step: 'restart', message: stoppedMessage };
     // A process that has only reloaded is not replaced, and its lines have the error.

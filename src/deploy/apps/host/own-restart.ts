@@ -54,8 +54,7 @@ function restarts(units: readonly string[], text: string): boolean {
 /** The unit that systemd runs this process in, and the usual one. */
 export function ownUnits(): readonly string[] {
   // Only Linux has this file.
-  const groups = orElse(() => readFileSync('/proc/self/cgroup', 'utf8'), null);
-  if (groups === null) return [usualUnit];
+  const groups = orElse(() => readFileSync('/proc/self/cgroup', 'utf8'), '');
   const names = [...groups.matchAll(/([^/\n]+)\.service$/gm)].map(([, name = '']) => name);
   return [usualUnit, ...names];
 }

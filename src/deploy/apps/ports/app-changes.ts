@@ -201,12 +201,14 @@ export interface ChangeOutcome {
   readonly restartNote?: RestartNote;
 }
 
+export type AnnouncedStep = 'migrate' | 'command' | 'restart';
+
 export interface ChangeHandler {
   /**
    * Called before `migrate`, the command and the restart. A returned problem ends the change without that
    * step.
    */
-  begins?(step: 'migrate' | 'command' | 'restart'): string | null;
+  begins?(step: AnnouncedStep): string | null;
   /**
    * The task's command has exited with 0. The flush of its work, the signal and the restart may still follow.
    */

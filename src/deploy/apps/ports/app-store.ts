@@ -285,7 +285,6 @@ export interface AppStore {
     readonly lastError: string;
     readonly step: AppStepName | null;
     readonly exitCode: number | null;
-    readonly isUndone: boolean;
   }[];
   /** Names of installed apps that have not received their newest values, ascending. */
   untoldApps(): readonly string[];

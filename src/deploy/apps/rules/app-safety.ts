@@ -1,7 +1,7 @@
 /**
  * The rules of a safe change: which values a param takes, how long a change waits, and how times are written.
  */
-import { paramValueProblem, sha256Hex } from '../../../node/protocol/index.ts';
+import { paramValueProblem } from '../../../node/protocol/index.ts';
 import { restAfterRestartMs } from './app-limits.ts';
 import type { AppDefinition, AppParam } from './app-types.ts';
 
@@ -39,11 +39,6 @@ export function allowsEmptyList(param: AppParam): boolean {
  * such a name.
  */
 export const emptyListMark = (name: string) => `${name}[]`;
-
-/** Tells whether a file still has the content that an app gave it. */
-export function contentDigest(bytes: Uint8Array): string {
-  return sha256Hex(bytes);
-}
 
 export function restMs({ rest_ms, restart }: Pick<AppDefinition, 'rest_ms' | 'restart'>): number {
   return rest_ms ?? (restart === null ? 0 : restAfterRestartMs);

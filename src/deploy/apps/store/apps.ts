@@ -179,23 +179,22 @@ function readApps(connection: Writer) {
     'SELECT name AS app, installed FROM apps WHERE name IN (SELECT app_name FROM grove_param_mappings) ORDER BY name',
   );
   const failing = connection.prepare<
-    Omit<ReturnType<AppStore['failingApps']>[number], 'installed' | 'held' | 'isUndone'> &
-      Record<'installed' | 'isHeld' | 'isUndone', number>
+    Omit<ReturnType<AppStore['failingApps']>[number], 'installed' | 'held'> &
+      Record<'installed' | 'isHeld', number>
   >(
     `SELECT name AS app, installed, phase_json ->> 'is' = 'stopped' AS isHeld, attempts, last_error AS lastError,
-       failed_step AS step, failed_exit_code AS exitCode,
-       coalesce(phase_json ->> '$.resumes.is', phase_json ->> 'is') = 'undone' AS isUndone
+       failed_step AS step, failed_exit_code AS exitCode
      FROM apps WHERE last_error IS NOT NULL AND (failed_step IS NULL OR failed_step = 'prepare' OR isHeld OR NOT EXISTS (
        SELECT 1 FROM grove_mapping_progress WHERE app_name = apps.name AND pending_seq IS NOT NULL))
-       AND NOT (is_retry_due AND isUndone)
+       AND NOT (is_retry_due AND coalesce(phase_json ->> '$.resumes.is', phase_json ->> 'is') = 'undone')
      ORDER BY name`,
   );
 
   return {
     failingApps: () =>
-      failing.all().map(({ isHeld, installed, isUndone, ...row }) => {
-        return { ...row, installed: installed === 1, held: isHeld === 1, isUndone: isUndone === 1 };
-      }),
+      failing
+        .all()
+        .map(({ isHeld, ...row }) => ({ ...row, installed: row.installed === 1, held: isHeld === 1 })),
     apps: untilNextWrite(connection, () => all.all().map((row) => toApp(row, connection.path))),
     app: (name) => {
       const row = one.get(name);
