@@ -284,12 +284,13 @@ export async function work(
   becomeUser({ name, uid: Number(uid), gid: Number(gid) });
   if (option === pulseOption) startPulse(parts.clock);
   const own = openOwnChanges({ ...parts, directory, node });
-  const stream = new Socket({ fd: workerDescriptor });
-  serveCalls(
-    stream,
-    (call, hear, readObject) => own.perform(withReader(call as Call, readObject), hear),
-    parts.warn,
-  );
-  await new Promise((resolve) => stream.once('close', resolve));
+  await serveParent(own.perform, parts.warn);
   await own.close();
+}
+
+/** Performs the calls of a worker's parent, and resolves when the parent has closed the stream. */
+export function serveParent(perform: Perform, warn: (message: string) => void): Promise<unknown> {
+  const stream = new Socket({ fd: workerDescriptor });
+  serveCalls(stream, (call, hear, readObject) => perform(withReader(call as Call, readObject), hear), warn);
+  return new Promise((resolve) => stream.once('close', resolve));
 }

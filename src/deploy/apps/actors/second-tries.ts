@@ -12,7 +12,7 @@ import type { AppRow } from '../../ports.ts';
 import type { AppWork } from '../machine/app-events.ts';
 import { actorOfApp } from '../machine/apps-machine.ts';
 import { afterOtherAppPassed, isAbout } from '../rules/index.ts';
-import { storedApp } from './app-values.ts';
+import { storedApp, undeliveredMappings } from './app-values.ts';
 
 type SecondTry = { readonly app: string; readonly generation: number; readonly revision: number };
 
@@ -35,14 +35,11 @@ export function grantSecondTries(
     .safety()
     .flatMap((one) => (one.undone !== null || one.isUndoing ? [one.app] : []));
   for (const app of undone) {
-    const { generation, revision, appliedGeneration, triedParams } = storedApp(ports, app);
-    const undelivered = store.apps.values(app).filter((value) => value.generation > appliedGeneration);
-    const isShared = store.apps
-      .mappingsOf(app)
-      .filter(({ appParam }) => undelivered.some(({ name }) => name === appParam))
-      .some(({ groveParam, appliedSeq }) =>
-        applied.some(({ grove_param, seq }) => grove_param === groveParam && seq >= (appliedSeq ?? 0)),
-      );
+    const row = storedApp(ports, app);
+    const { generation, revision, triedParams } = row;
+    const isShared = undeliveredMappings(store.apps, row).some(({ groveParam, appliedSeq }) =>
+      applied.some(({ grove_param, seq }) => grove_param === groveParam && seq >= (appliedSeq ?? 0)),
+    );
     // The undo of a tried value ends its trial.
     if (!isShared || triedParams.length > 0) continue;
     // An app that comes after the undone one cannot have been what it lacked.

@@ -30,7 +30,7 @@ export function createAppChanges(parts: AppChangesParts): ClosableChanges {
     queueName = request.definition.name,
   ): RunningTask {
     const run = new TaskRun(partsFor(request), request, handler);
-    const queue = queues.get(queueName) ?? [];
+    const queue = queues.getOrInsert(queueName, []);
     let isCancelled = false;
     const task = {
       stop: () => run.stop(),
@@ -53,7 +53,6 @@ export function createAppChanges(parts: AppChangesParts): ClosableChanges {
     };
     const begin = () => (isCancelled ? leave() : drive(steps(run), end, leave));
     for (const comparison of comparing) if (comparison.app === queueName) comparing.delete(comparison);
-    queues.set(queueName, queue);
     if (queue.push({ task, begin }) === 1) begin();
     return task;
   }

@@ -132,6 +132,7 @@ const systemUmask = 0o022;
 /** A slow card may need minutes for the packages of one `prepare`. */
 const flushTimeoutMs = 600_000;
 const stoppedMessage = 'it was stopped';
+const stoppedRestart: ChangeFailure = { step: 'restart', message: stoppedMessage };
 const stoppedProgram = { kind: 'stopped', message: stoppedMessage } as const;
 
 /** How far a change or an undo has come when its files are in place. */
@@ -549,9 +550,7 @@ export class TaskRun {
     const outcome = yield* this.#act(this.parts.actions.stopUnits, { id: `${this.task.id}-restart`, files });
     // A stop that failed or was cut short may have ended a service too.
     if (outcome?.ok !== true || outcome.result.length > 0) this.touch();
-    return outcome === null
-      ? { step: 'restart', message: stoppedMessage }
-      : failureOfStep('restart', outcome);
+    return outcome === null ? stoppedRestart : failureOfStep('restart', outcome);
   }
 
   /**
@@ -622,7 +621,7 @@ export class TaskRun {
   *#reloadUnits(unit: string | null): Ending {
     const request = { id: `${this.task.id}-restart`, unit };
     const outcome = yield* this.#act(this.parts.actions.reloadUnits, request);
-    if (outcome === null) return { step: 'restart', message: stoppedMessage };
+    if (outcome === null) return stoppedRestart;
     if (outcome.ok || unit === null || outcome.failure.mayLackRights !== true)
       return failureOfStep('restart', outcome);
     // Somebody else changed the unit, and the app's user may only restart it.
@@ -640,7 +639,7 @@ export class TaskRun {
       hasNewUnit && asked.action === 'reload-or-restart' ? { ...asked, action: 'restart' as const } : asked;
     const request = { id: `${this.task.id}-restart`, restart };
     const outcome = yield* this.#act(this.parts.actions.restartUnit, request);
-    if (outcome === null) return { step: 'restart', message: stoppedMessage };
+    if (outcome === null) return stoppedRestart;
     // A process that has only reloaded is not replaced, and its lines have the error.
     // The unchanged id alone does not prove a reload: a process that is slow to stop keeps its id too.
     const mayReload = before?.canReload === true && restart.action.startsWith('reload');

@@ -8,6 +8,7 @@ import {
   type AppDefinition,
   firstRun,
   hasGoodStateInPlace,
+  isUnjudged,
   lastGoodDefinition,
   needsPrepare,
   resumed,
@@ -102,9 +103,8 @@ export function recordedApp(apps: AppStore, row: AppRow): RecordedApp {
   const undone = isUndoing ? phase.cause : (undoneIn(phase)?.cause ?? null);
   const isRunPending = phase.is !== 'undone' && (row.pendingRun !== null || phase.is !== 'settled');
   const assignment = definition.signed && apps.assignments.of(name);
-  const hasWindow =
-    (definition.window ?? (assignment?.is === 'accepted' ? assignment.definition.window : undefined)) !==
-    undefined;
+  const next = assignment?.is === 'accepted' ? assignment.definition : definition;
+  const hasWindow = (definition.window ?? next.window) !== undefined;
   // A revived app runs its wanted values at once. Refused ones come from the grove again, and then wait for
   // the window.
   const isRefused =
@@ -147,8 +147,7 @@ export function recordedApp(apps: AppStore, row: AppRow): RecordedApp {
 
 function unconfirmedChange(row: AppRow): UnconfirmedChange | null {
   const { phase, hold, definition: wanted } = row;
-  const isUnconfirmed =
-    phase.is === 'changing' || phase.is === 'undoing' || (phase.is === 'probation' && !phase.isRepair);
+  const isUnconfirmed = isUnjudged(phase) || phase.is === 'undoing';
   if (!isUnconfirmed || hold !== null || wanted.confirm === undefined) return null;
   const { link } = phase.change;
   if (link === null && wanted.signed === undefined) return null;

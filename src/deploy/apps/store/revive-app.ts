@@ -110,8 +110,7 @@ function reviveApp(apps: AppStore, recorded: RecordedApp): void {
     apps.changeSafety(app, { phase: { is: 'changing', change, isInherited: true } });
   }
   const { phase } = row().pendingRun === 'run' ? afterRestore(row()) : row();
-  const isPrepared =
-    recorded.isPrepared && recordedDigestOf(definition) === recorded.digest && hasPrepare(definition);
+  const isPrepared = recorded.isPrepared && isSameDefinition && hasPrepare(definition);
   const prepared = isPrepared ? prepareMark(definition) : null;
   const { confirmed = [], migratesAfter = null } = recorded;
   apps.changeSafety(app, { phase, hold, restored, prepared, confirmed, migratesAfter });
