@@ -121,6 +121,7 @@ interface CallerOptions {
 
 export interface Caller {
   readonly call: PerformOnStream;
+  isBusy(): boolean;
   /** Ends the stream, which cancels its tasks. */
   close(): void;
 }
@@ -135,13 +136,8 @@ interface Connection {
   readonly readers: Map<number, ReadObject>;
 }
 
-export function createCaller({
-  open,
-  closed,
-  endsWhenIdle,
-  lost,
-  idle,
-}: CallerOptions): Caller & { isBusy(): boolean } {
+export function createCaller(options: CallerOptions): Caller {
+  const { open, closed, endsWhenIdle, lost, idle } = options;
   let current: Connection | null = null;
   let count = 0;
 

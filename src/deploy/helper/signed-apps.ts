@@ -165,11 +165,8 @@ export class SignedApps {
   }
 
   // g[impl signed.verified] g[impl signed.removed-key] g[impl signed.same-user]
-  async #admit({
-    method,
-    app,
-    signed = '',
-  }: OfferRequest | AppRequest): Promise<Result<Admitted, OfferRefusal>> {
+  async #admit(request: OfferRequest | AppRequest): Promise<Result<Admitted, OfferRefusal>> {
+    const { method, app, signed = '' } = request;
     const read = readSignedApp(signed);
     if (!read.ok) return refuse('app-refused', read.reason);
     const { text, digest, signature, signer } = read.value;
@@ -422,12 +419,8 @@ function endsInLastGood(call: Call, answer: Answer): boolean {
 
 /** Compares templates by their text, and leaves out how and where the app is first set up. */
 function isEqual(local: AppDefinition, signed: AppDefinition): boolean {
-  const essence = ({
-    packages: _packages,
-    prepare: _prepare,
-    only_with: _onlyWith,
-    ...definition
-  }: AppDefinition) => {
+  const essence = (whole: AppDefinition) => {
+    const { packages: _packages, prepare: _prepare, only_with: _onlyWith, ...definition } = whole;
     const render = definition.render.map(({ template, template_file: path, ...file }) => ({
       ...file,
       template: path === null ? template : readTextFile(path, templateFileBytesMax),

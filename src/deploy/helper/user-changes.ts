@@ -25,7 +25,7 @@ import {
 import type { AppDefinition } from '../apps/rules/app-types.ts';
 import type { FileSeals } from '../ports.ts';
 import { type Account, accountOf, becomeUser, findAccount, groupsOfAccount, noAccount } from './accounts.ts';
-import { createCaller, serveCalls } from './call-stream.ts';
+import { type Caller, createCaller, serveCalls } from './call-stream.ts';
 import { type Call, type Perform, performOn, refuseCall, withoutLeftovers, withReader } from './calls.ts';
 import { type NotedOwners, notesBeyond, ownersIn } from './noted-owners.ts';
 import { systemCopiesAt } from './owners-copies.ts';
@@ -51,7 +51,7 @@ export interface UserChangesOptions {
 }
 
 interface Worker {
-  readonly caller: ReturnType<typeof createCaller>;
+  readonly caller: Caller;
   /** The account and the groups that the process took at its start. */
   readonly identity: string;
   idleTimer?: unknown;

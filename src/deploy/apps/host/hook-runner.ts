@@ -34,13 +34,8 @@ export interface ProcessRunner extends HookRunner {
   owns(pid: number): boolean;
 }
 
-export function createHookRunner({
-  clock,
-  environment,
-  node,
-  memoryDirectory = memoryDirectoryDefault,
-  added = {},
-}: HookRunnerOptions): ProcessRunner {
+export function createHookRunner(options: HookRunnerOptions): ProcessRunner {
+  const { clock, environment, node, memoryDirectory = memoryDirectoryDefault, added = {} } = options;
   const scrubbed = { ...scrubEnvironment(environment), ...added };
   const proxy = proxyVariables(environment);
   const passwords = proxySecrets(proxy);

@@ -5,20 +5,15 @@ import { paramValueProblem } from '../../../node/protocol/index.ts';
 import { restAfterRestartMs } from './app-limits.ts';
 import type { AppDefinition, AppParam } from './app-types.ts';
 
+type ValueRules = Pick<AppParam, 'kind' | 'pattern'> & Partial<Pick<AppParam, 'default_value'>>;
+
 /** In the check of a file, this stands for the path of the candidate. */
 export const candidateMark = '{{file}}';
 
 /**
  * Why a param cannot have this value, to end a sentence; null when it can. The text never shows the value.
  */
-export function appValueProblem(
-  {
-    kind,
-    pattern,
-    default_value,
-  }: Pick<AppParam, 'kind' | 'pattern'> & Partial<Pick<AppParam, 'default_value'>>,
-  value: string,
-): string | null {
+export function appValueProblem({ kind, pattern, default_value }: ValueRules, value: string): string | null {
   if (value === '' && default_value === '') return null;
   const problem = paramValueProblem(kind, value);
   if (problem !== null || pattern === undefined) return problem;

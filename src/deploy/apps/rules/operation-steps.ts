@@ -37,12 +37,8 @@ export function operationSteps(
 }
 
 /** The run `prepare` as a dry run lists it. */
-export function prepareWords({
-  repositories = [],
-  debconf,
-  packages,
-  prepare,
-}: AppDefinition): readonly string[] {
+export function prepareWords(definition: AppDefinition): readonly string[] {
+  const { repositories = [], debconf, packages, prepare } = definition;
   return [
     ...repositories.map(({ url }) => `add the repository ${url}`),
     ...(debconf === undefined ? [] : ['debconf-set-selections']),

@@ -31,13 +31,8 @@ function explained(outcome: ChangeOutcome): ChangeOutcome {
 }
 
 /** What will seem to work and does not, for the moment at which an app is applied. */
-export function sandboxDoubts({
-  user,
-  render,
-  install,
-  migrate,
-  on_change,
-}: AppDefinition): readonly string[] {
+export function sandboxDoubts(definition: AppDefinition): readonly string[] {
+  const { user, render, install, migrate, on_change } = definition;
   if (user !== undefined) return [];
   const words = [
     ...render.map(({ target }) => target),
