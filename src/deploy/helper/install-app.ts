@@ -96,11 +96,8 @@ function judge(definition: AppDefinition, environment: Environment) {
     ...new NotedOwners(helperDirectoryDefault).of(definition.name),
     ...apps.flatMap((app) => (app.definition.name === definition.name ? ownersIn(app.definition) : [])),
   ];
-  return judgeSystemApp(
-    { ...definition, render },
-    { ...environment, PATH: undefined },
-    { is: 'other', noted },
-  );
+  const withoutPath = { ...environment, PATH: undefined };
+  return judgeSystemApp({ ...definition, render }, withoutPath, { is: 'other', noted });
 }
 
 function pending(directory: string, app: string, path: string): Installation {

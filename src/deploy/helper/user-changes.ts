@@ -78,7 +78,7 @@ export class UserChanges {
     const { definition } = call.request;
     // Forgetting an app touches none of its paths.
     const judged = call.method === 'forget' ? { ...definition, ...nothingUsed } : definition;
-    const { owners, environment } = this.#options;
+    const { owners, environment, node } = this.#options;
     const unnoted = owners?.note(definition) ?? null;
     // A `chown` without its note could not be undone. Other tasks go on, as on a full disk, and each tries
     // the note again.
@@ -95,11 +95,7 @@ export class UserChanges {
       return refuseCall(hear, `${this.#options.directory} cannot be prepared: ${fileReason(error)}`);
     }
     this.#options.clock?.clearTimeout(worker.idleTimer);
-    return worker.caller.call(
-      call,
-      withoutLeftovers(this.#options.node, call, hear),
-      call.request.readObject,
-    );
+    return worker.caller.call(call, withoutLeftovers(node, call, hear), call.request.readObject);
   };
 
   /** Resolves when the workers have put unchecked files back, and ended. */

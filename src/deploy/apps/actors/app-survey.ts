@@ -104,10 +104,8 @@ async function previewOf(ports: DeployPorts, definition: AppDefinition): Preview
   if (!plan.ok) return plan;
   const after = withValues(held, plan.value.values, plan.value.generation);
   const { files } = await compare(ports, after, secretValuesOf(readApp({ ports }, row)));
-  const { migrates } = migrationOf(
-    { ...row, definition, pendingRun: held.pendingRun },
-    isLastGood({ ports }, row, after),
-  );
+  const isRepair = isLastGood({ ports }, row, after);
+  const { migrates } = migrationOf({ ...row, definition, pendingRun: held.pendingRun }, isRepair);
   const named = (one: ParamMapping) => ({ app_param: one.appParam, grove_param: one.groveParam });
   return {
     ok: true,

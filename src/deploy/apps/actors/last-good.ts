@@ -134,10 +134,8 @@ export function runningValues(needs: GoodNeeds, row: AppRow): AppValues | null {
     return effectiveValues(definition, values);
   if (undoneIn(phase) !== null || (isRollingBack(phase) && phase.steps !== undefined) || !row.installed)
     return (isOnProbation({ phase }) ? undoTargetOf(needs, row) : lastGoodOf(needs, row))?.values ?? null;
-  return effectiveValues(
-    definition,
-    mapValues(values, ({ appliedValue }) => ({ value: appliedValue })),
-  );
+  const applied = mapValues(values, ({ appliedValue }) => ({ value: appliedValue }));
+  return effectiveValues(definition, applied);
 }
 
 /**

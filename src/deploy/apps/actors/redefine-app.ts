@@ -49,10 +49,8 @@ export function redefineApp(
 ): Result<BegunChange, Refusal> {
   const app = definition.name;
   const before = readApp(parts, row);
-  const changed = changeDefinition(
-    definition.signed === undefined ? before : withOwnValues(before, definition),
-    definition,
-  );
+  const judged = definition.signed === undefined ? before : withOwnValues(before, definition);
+  const changed = changeDefinition(judged, definition);
   if (!changed.ok) return changed;
   const { fields, dropped, mapped, pendingRun } = changed.value;
   const unmapped = changed.value.unmapped.map(({ appParam }) => appParam);

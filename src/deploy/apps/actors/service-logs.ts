@@ -90,10 +90,8 @@ export class ServiceLogs {
       task.cancel();
       done();
     });
-    const task = changes.diagnose(
-      { ...note, definition, values: input.values, untilMs: clock.now() },
-      { done: ended },
-    );
+    const request = { ...note, definition, values: input.values, untilMs: clock.now() };
+    const task = changes.diagnose(request, { done: ended });
     return {
       after: (next) => (waiting === null ? next() : void waiting.push(next)),
       cancel: () => {

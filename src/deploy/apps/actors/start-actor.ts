@@ -68,11 +68,8 @@ export function isUnfinished({ phase, triedParams, lastError }: AppRow, cut: Ope
 function stepAtStart(apps: AppStore, row: AppRow, cut: OperationRow | null): PhaseChange | null {
   if (!isUnfinished(row, cut)) return null;
   const [last] = apps.operations(row.definition.name, 1);
-  const step = afterNodeStart(
-    row,
-    cut && { run: runKindOf(cut), isDone: cut.state === 'succeeded' },
-    last === undefined ? null : runKindOf(last),
-  );
+  const cutRun = cut && { run: runKindOf(cut), isDone: cut.state === 'succeeded' };
+  const step = afterNodeStart(row, cutRun, last === undefined ? null : runKindOf(last));
   return step.phase !== row.phase || step.endings !== undefined || cut?.state === 'succeeded' ? step : null;
 }
 

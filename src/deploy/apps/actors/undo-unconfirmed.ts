@@ -265,12 +265,8 @@ function actorsOnRecoveryFile(
       const done = inbox.callback('command.ended', (ended: ChangeOutcome) => {
         const { probation } = pace.of(name);
         if (probation === undefined) return;
-        const pauseMs = noteProbe(
-          probation,
-          definition.confirm ?? null,
-          failureOf(ended),
-          clock.monotonicMs(),
-        );
+        const nowMs = clock.monotonicMs();
+        const pauseMs = noteProbe(probation, definition.confirm ?? null, failureOf(ended), nowMs);
         tell(pauseMs === null ? { type: 'probes.passed' } : { type: 'probe.ended', pauseMs });
       });
       receive(({ type }) => {

@@ -124,10 +124,8 @@ function* removeBroken(run: TaskRun, change: PackageChange): Steps<void> {
 }
 
 function* alteredIn(run: TaskRun, { earlier }: PackageChange): Steps<readonly Altered[]> {
-  const known = yield* knownPackages(
-    run,
-    earlier.map(({ name }) => name),
-  );
+  const names = earlier.map(({ name }) => name);
+  const known = yield* knownPackages(run, names);
   if ('kind' in known) {
     run.remarks.push(known.message);
     return [];

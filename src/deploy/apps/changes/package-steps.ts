@@ -234,11 +234,8 @@ function* installDue(job: Installation): Attempt {
   }
   // Naming an installed package would upgrade it. Naming its version keeps a dependency from doing so.
   const kept = wanted.filter((one) => one.version !== null && !due.includes(one) && !isHeld(one));
-  return yield* install(
-    job,
-    due,
-    kept.map(({ entry }) => entry),
-  );
+  const keptEntries = kept.map(({ entry }) => entry);
+  return yield* install(job, due, keptEntries);
 }
 
 /** Removes nothing before the download is complete, so that a site without its mirror keeps what it has. */
@@ -338,10 +335,8 @@ function* survey(
   run: TaskRun,
   wanted: readonly WantedPackage[],
 ): Steps<{ readonly known: readonly KnownPackage[]; readonly due: readonly WantedPackage[] } | Obstacle> {
-  const known = yield* knownPackages(
-    run,
-    wanted.map(({ name }) => name),
-  );
+  const names = wanted.map(({ name }) => name);
+  const known = yield* knownPackages(run, names);
   return 'kind' in known
     ? known
     : { known, due: wanted.filter((one) => packageDifference(one, known) !== null) };

@@ -50,14 +50,11 @@ export function fileNoticesOf(run: TaskRun, lacksJournal = false): readonly File
   const about = (kind: FileNotice['kind'], paths: readonly string[] = []): FileNotice[] =>
     paths.slice(0, 1).map((path) => ({ app, kind, path, count: paths.length }));
   const staying = (kind: FileNotice['kind']) =>
-    about(
-      kind,
-      [...run.staying].flatMap(([target, why]) => (why === kind ? target : [])),
-    );
+    [...run.staying].flatMap(([target, why]) => (why === kind ? target : []));
   return [
     ...(lacksJournal ? [{ app, kind: 'no-journal', path: '', count: 0 } as const] : []),
-    ...staying('too-large'),
-    ...staying('edited'),
+    ...about('too-large', staying('too-large')),
+    ...about('edited', staying('edited')),
     ...about('set-aside', run.mayCarry ? run.withNotes(() => run.copies.tidySetAside()) : []),
   ];
 }

@@ -118,11 +118,8 @@ function stateOf(run: TaskRun, unit: string): Steps<string | ChangeFailure> {
 
 /** 0 for a service that does not run. Null when systemd does not say, as for a timer. */
 function* mainProcessOf(run: TaskRun, unit: string): Steps<number | null> {
-  const pid = yield* answerOf(
-    run,
-    ['systemctl', 'show', '--property=MainPID', '--', unit],
-    /(?<=^MainPID=)\d+/m,
-  );
+  const command = ['systemctl', 'show', '--property=MainPID', '--', unit];
+  const pid = yield* answerOf(run, command, /(?<=^MainPID=)\d+/m);
   return typeof pid === 'string' ? Number(pid) : null;
 }
 
@@ -146,11 +143,9 @@ function* enablementOf(run: TaskRun, unit: string, followsOthers = true): Enable
 function* enablementThroughAlso(run: TaskRun, unit: string): Enablement {
   const text = yield* answerOf(run, ['systemctl', 'cat', '--', unit], /.*/s);
   if (typeof text !== 'string') return text;
+  const alsoLines = text.match(/(?<=^Also *=).*/gm) ?? [];
   const words = new Set<string>();
-  for (const named of text
-    .match(/(?<=^Also *=).*/gm)
-    ?.join(' ')
-    .match(/\S+/g) ?? []) {
+  for (const named of alsoLines.join(' ').match(/\S+/g) ?? []) {
     const found = yield* enablementOf(run, named, false);
     // A name with a specifier such as %i cannot be looked up.
     words.add('step' in found ? 'indirect' : found.enablement);

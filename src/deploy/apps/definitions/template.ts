@@ -87,10 +87,8 @@ export function namesIn(parts: readonly Part[], lists: readonly string[]): reado
   return parts.flatMap((part) => {
     if (part.is === 'text') return [];
     if (part.is === 'value') return part.reads === 'param' ? [part.name] : lists;
-    return namesIn(
-      part.parts,
-      part.reads === 'param' && part.itemReads.size > 0 ? [...lists, part.name] : lists,
-    );
+    const isList = part.reads === 'param' && part.itemReads.size > 0;
+    return namesIn(part.parts, isList ? [...lists, part.name] : lists);
   });
 }
 

@@ -321,10 +321,8 @@ async function put(
     return removed.ok ? ended('missing', true, kept.result) : removed;
   }
   const size = 'bytes' in content ? content.bytes.length : content.size;
-  const written = await access.write(
-    { ...content, target, size, makesDirectory },
-    blocksFrom(options.directory, content),
-  );
+  const blockAt = blocksFrom(options.directory, content);
+  const written = await access.write({ ...content, target, size, makesDirectory }, blockAt);
   return written.ok ? ended(written.result, true, kept.result) : written;
 }
 

@@ -71,12 +71,8 @@ export function sharePoints(table: string): ReadonlySet<string> {
 
 /** A later mount hides an earlier one on the same path. */
 function visibleMounts(table: string): ReadonlyMap<string, Mount> {
-  return new Map(
-    table
-      .split('\n')
-      .flatMap(readMount)
-      .map((mount) => [mount.path, mount]),
-  );
+  const mounts = table.split('\n').flatMap(readMount);
+  return new Map(mounts.map((mount) => [mount.path, mount]));
 }
 
 function readMount(line: string): Mount[] {

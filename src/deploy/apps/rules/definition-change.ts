@@ -146,14 +146,8 @@ function hasNewPrepare(before: AppDefinition, after: AppDefinition): boolean {
 
 /** Both have the same params, files and `on_change`, so that applying one after the other runs nothing. */
 export function hasSameContent(one: AppDefinition, other: AppDefinition): boolean {
-  return (
-    hasSameSignedContent(one, other) &&
-    agreeIn(
-      ['params', ...fieldsWith('pendingRun', 'definition'), ...fieldsWith('pendingRun', 'template')],
-      one,
-      other,
-    )
-  );
+  const runFields = [...fieldsWith('pendingRun', 'definition'), ...fieldsWith('pendingRun', 'template')];
+  return hasSameSignedContent(one, other) && agreeIn(['params', ...runFields], one, other);
 }
 
 /** What a signed definition runs on a member on which another one works. These words are stable. */
