@@ -42,6 +42,7 @@ export function tableReader(io: CtlIo, settingsPath: string): (path: string) => 
   };
 }
 
-function beside({ env }: CtlIo, settingsPath: string, path: string): string {
+/** Resolves a path that the params file at `settingsPath` names. */
+export function beside({ env }: CtlIo, settingsPath: string, path: string): string {
   return resolve(dirname(expandHome(settingsPath, env)), expandHome(path, env));
 }

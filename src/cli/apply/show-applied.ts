@@ -2,8 +2,8 @@
  * Prints how a file changes the grove: groups first, then the values in the order of the file, then those
  * that go.
  */
-import { listedValue, type Param } from '../../node/protocol/index.ts';
-import type { PlannedRequest, ShownChange } from '../../settings/index.ts';
+import { listedValue, type Param, placeKey } from '../../node/protocol/index.ts';
+import { namedPlaces, type PlannedRequest, type ShownChange } from '../../settings/index.ts';
 import type { ChangeAnswer } from '../answer-types.ts';
 import { levelRemark, showChanges } from '../change-lines.ts';
 import { type Output, onOneLine, safe } from '../output.ts';
@@ -17,11 +17,9 @@ export function isOfValue({ change }: ChangeAnswer): boolean {
 
 export function inFileOrder<Change extends ChangeAnswer>(
   changes: readonly Change[],
-  { set, unset }: PlannedRequest,
+  request: PlannedRequest,
 ): readonly Change[] {
-  const places = [...set, ...unset].map((place) =>
-    typeof place === 'string' ? `${place} ` : `${place.name} ${place.on ?? ''}`,
-  );
+  const places = namedPlaces(request).map(placeKey);
   const ranks = new Map(places.map((place, index) => [place, index]));
   const rank = (change: Change) => {
     if (change.change.startsWith('group-')) return -1;

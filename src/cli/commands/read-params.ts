@@ -1,6 +1,6 @@
 /** `params` and `get`, and the lookups of values that other commands share. */
 
-import { findNamed } from '../../node/operator/index.ts';
+import { findNamed, sourceOf } from '../../node/operator/index.ts';
 import { isSealed, type Json, listedValue, type Payload, valuesOf } from '../../node/protocol/index.ts';
 import { plainLabel } from '../../support/text/index.ts';
 import type { ValueAnswer } from '../answer-types.ts';
@@ -151,21 +151,8 @@ async function valuesAt(
   }
   const level = on === undefined ? own : levelNamed(payload, on);
   return valuesOf(payload, level).map((value) => {
-    const member = payload.members.find(({ fp }) => fp === value.on);
-    const source =
-      member !== undefined
-        ? { source: 'member', member: { fingerprint: member.fp, label: member.label } }
-        : value.on === undefined
-          ? { source: 'grove' }
-          : { source: 'group', group: value.on };
     const content = isSealed(value) ? { value: '', readers: [] } : { value: value.value };
-    return {
-      name: value.name,
-      kind: value.kind,
-      ...content,
-      ...source,
-      ...(value.isTried ? { tried: true } : {}),
-    };
+    return { name: value.name, kind: value.kind, ...content, ...sourceOf(payload, value) };
   });
 }
 

@@ -12,7 +12,7 @@ import {
 } from '../../../node/protocol/index.ts';
 import type { Payload, Refusal, Result, RetryScope } from '../../../node/protocol/types.ts';
 import type { DeployView } from '../../method.ts';
-import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
+import { judgedMembers } from '../../rollouts/actors/member-verdicts.ts';
 import {
   failureCodes,
   hasUndoneParam,
@@ -153,7 +153,5 @@ function membersOf(
   const payload = currentPayload(parts);
   if (payload === null) return [];
   const isAsked = askedBy(scope, payload);
-  return (verdictsOf(parts.system, parts.clock)?.members ?? []).filter(
-    (member) => isWanted(member) && isAsked(member.fp),
-  );
+  return judgedMembers(parts).filter((member) => isWanted(member) && isAsked(member.fp));
 }

@@ -2,7 +2,7 @@
 
 import { connectedPeers, isTrueSoon, knownReports } from '../../../node/operator/index.ts';
 import type { DeployView } from '../../method.ts';
-import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
+import { judgedMembers } from '../../rollouts/actors/member-verdicts.ts';
 import type { JudgedMember } from '../../rules.ts';
 
 /**
@@ -19,6 +19,5 @@ function linkedWithoutReport(parts: DeployView): readonly JudgedMember[] {
   const { known } = knownReports(parts);
   if ([...connectedPeers(parts).keys()].every((fingerprint) => known.get(fingerprint) !== undefined))
     return [];
-  const members = verdictsOf(parts.system, parts.clock)?.members ?? [];
-  return members.filter(({ evidence }) => evidence.link !== null && evidence.heard === null);
+  return judgedMembers(parts).filter(({ evidence }) => evidence.link !== null && evidence.heard === null);
 }

@@ -32,7 +32,7 @@ import type { HistoryChange, Payload } from '../../../node/protocol/types.ts';
 import { editDistance, oneEditAway, secretIn } from '../../../support/text/index.ts';
 import { assignedDefinition, followedBy } from '../../apps/index.ts';
 import type { DeployView } from '../../method.ts';
-import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
+import { judgedMembers } from '../../rollouts/actors/member-verdicts.ts';
 import { appObstacle, type Concern, concernsOf } from '../../rules.ts';
 import type { ParamTaker, UnfollowedName } from '../contract/change-results.ts';
 
@@ -99,8 +99,7 @@ const anyWatches = memoized((part: Reports) =>
 export function unfollowed(parts: DeployView, names: readonly string[]): readonly UnfollowedName[] {
   const payload = currentPayload(parts);
   if (names.length === 0 || payload === null || parts.system.membership?.role !== 'leader') return [];
-  const members = verdictsOf(parts.system, parts.clock)?.members ?? [];
-  const heard = members.flatMap(({ evidence }) => evidence.heard?.report ?? []);
+  const heard = judgedMembers(parts).flatMap(({ evidence }) => evidence.heard?.report ?? []);
   if (heard.every((report) => detailsOf(report).follows === '')) return [];
   const reports = heard.map(detailsWithWatched);
   // A report that is cut may follow any name.

@@ -20,7 +20,7 @@ import type { Payload, Refusal, Result } from '../../../node/protocol/types.ts';
 import { fleetStates, isRetriable, naturalOrder } from '../../../support/text/index.ts';
 import { fleetStateOf } from '../../apps/rules/index.ts';
 import type { DeployView } from '../../method.ts';
-import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
+import { judgedMembers, verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import {
   causesWithWayBack,
   fetchField,
@@ -86,8 +86,7 @@ export async function readMemberApps(
 }
 
 export function fleetTroubles(parts: DeployView): FleetTroubles {
-  const { system, clock } = parts;
-  const all = system.membership?.role === 'leader' ? (verdictsOf(system, clock)?.members ?? []) : [];
+  const all = parts.system.membership?.role === 'leader' ? judgedMembers(parts) : [];
   const members = all.map(({ label: member, verdict: { state } }) => ({ member, state }));
   const apps = all.flatMap(({ label: member, evidence: { heard } }) => {
     const listed =

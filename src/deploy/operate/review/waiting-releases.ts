@@ -26,7 +26,7 @@ import type { Payload } from '../../../node/protocol/types.ts';
 import { assignedDefinition } from '../../apps/index.ts';
 import { leadsBack } from '../../apps/rules/index.ts';
 import { appChangesAt } from '../../releases/actors/app-changes-at.ts';
-import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
+import { judgedMembers } from '../../rollouts/actors/member-verdicts.ts';
 import { definitionOutcome, downFrom, type JudgedMember, revertTogether, troublesOf } from '../../rules.ts';
 import { effectReader } from '../fleet/version-effects.ts';
 import { stepBack } from '../words/app-advice.ts';
@@ -41,7 +41,7 @@ export async function waitingReleases(review: Review): Promise<Objections> {
   if (!mayGetOtherApps(before, next).some(({ fp }) => orderOn(fp).length > 0)) return [];
   const versions = versionsUpTo(review);
   const { effectOf } = versions;
-  const members = verdictsOf(node.system, node.clock)?.members ?? [];
+  const members = judgedMembers(node);
   const found = [];
   for (const member of members)
     for (const { app, later } of orderOn(member.fp)) {

@@ -31,6 +31,11 @@ export function verdictsOf(node: JudgingNode, clock: Clock): GroveVerdicts | nul
     : verdicts;
 }
 
+/** The members with their verdicts. The list is empty outside a grove. */
+export function judgedMembers({ system, clock }: { readonly system: JudgingNode; readonly clock: Clock }) {
+  return verdictsOf(system, clock)?.members ?? [];
+}
+
 /**
  * Like `verdictsOf`, for actors: reads only the notice board, which has the address book as it was last
  * saved.
