@@ -84,11 +84,7 @@ export function mayAsk(
 }
 
 /** Ends the command with the message `declined`, unless the user agrees. */
-export async function askToGoOn(
-  io: CtlIo,
-  question: string,
-  declined = 'nothing was published',
-): Promise<void> {
+export async function askToGoOn(io: CtlIo, question: string, declined: string): Promise<void> {
   io.stderr.write(`${fitColumns(`${question} [y/N]`, io.columns)} `);
   if (!(await readsYes(io))) throw new CtlError(exitCodes.refused, 'cancelled', declined);
 }
