@@ -4,7 +4,7 @@
  * begin small and grow while they are answered quickly.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { LackingObject, PackedForm } from '../../deploy/files/ports/source-uploads.ts';
+import type { LackingObject } from '../../deploy/files/ports/source-uploads.ts';
 import { blocksOfSource, fileBlockBytes } from '../../deploy/rules.ts';
 import { OperatorError, operatorLimits, uploadPiecesMax } from '../../node/operator/index.ts';
 import type { CommandContext } from '../context.ts';
@@ -111,13 +111,7 @@ async function askLacking({ request }: Asking, { pin }: HashedSource, is_later_r
   }
 }
 
-type Piece = {
-  readonly sha256: string;
-  readonly offset: number;
-  readonly base64: string;
-  readonly packed?: PackedForm;
-  readonly parts?: number;
-};
+type Piece = Omit<OutgoingObject, 'bytes' | 'size'> & { readonly base64: string };
 
 async function sendObjects(
   lacking: readonly LackingObject[],
