@@ -68,10 +68,8 @@ function refuseOptionInCommandLine(command: Command, names: number, word: string
 
 function nearestFlag(command: Command, word: string): string | null {
   const options = command.createHelp().visibleOptions(command);
-  return didYouMean(
-    word.replace(/=.*/s, ''),
-    options.flatMap(({ long }) => long ?? []),
-  );
+  const flags = options.flatMap(({ long }) => long ?? []);
+  return didYouMean(word.replace(/=.*/s, ''), flags);
 }
 
 /** Commander keeps it beside the options. */

@@ -37,10 +37,8 @@ const recordEntriesMax = 8_000;
  */
 export function exportSettings(payload: Payload, filledByTokens: readonly string[] = []) {
   const unlisted = new Set(filledByTokens.map((name) => name.toLowerCase()));
-  const byLevel = groupedBy(
-    allValues(payload).filter((value) => !isSealed(value)),
-    ({ on }) => on,
-  );
+  const plain = allValues(payload).filter((value) => !isSealed(value));
+  const byLevel = groupedBy(plain, ({ on }) => on);
   const nameOf = memberNames(payload);
   const groups = (payload.groups ?? []).map(({ name, members }) => ({
     name,

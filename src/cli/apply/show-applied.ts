@@ -39,10 +39,8 @@ export function showApplied(
   const isOfGroup = ({ change }: ChangeAnswer) => change.startsWith('group-');
   showChanges(output, changes.filter(isOfGroup));
   for (const change of changes.filter(isOfValue)) showValue(output, change, kinds.get(change.name ?? ''));
-  showChanges(
-    output,
-    changes.filter((change) => !isOfGroup(change) && !isOfValue(change)),
-  );
+  const others = changes.filter((change) => !isOfGroup(change) && !isOfValue(change));
+  showChanges(output, others);
 }
 
 function showValue({ line, style }: Output, change: AppliedChange, oldKind: string | undefined): void {

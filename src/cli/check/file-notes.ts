@@ -43,11 +43,8 @@ function jinjaNotes(payload: Payload): readonly string[] {
       [jinjaVariable, jinjaBlock].some((tag) => one.value.search(tag) !== -1),
   );
   return [...new Set(values.map(({ name }) => name))].map((name) => {
-    const places = describePlaces(
-      payload,
-      values.filter((value) => value.name === name),
-    );
-    return `${places} has {{…}} or {%…%}, which apps get as it is written: if that is Jinja, write the value out`;
+    const places = values.filter((value) => value.name === name);
+    return `${describePlaces(payload, places)} has {{…}} or {%…%}, which apps get as it is written: if that is Jinja, write the value out`;
   });
 }
 

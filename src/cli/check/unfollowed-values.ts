@@ -47,10 +47,8 @@ export function unfollowedValues(grove: FileGrove, known: readonly Finding[]): R
     const isSibling = (other: string) =>
       places.every((place) => present.has(placeKey({ ...place, name: other }))) &&
       editDistance(name.toLowerCase(), other.toLowerCase()) > 1;
-    const slip = didYouMeanInstead(
-      name,
-      nearestNames(name, followed).filter((other) => !isSibling(other)),
-    );
+    const candidates = nearestNames(name, followed).filter((other) => !isSibling(other));
+    const slip = didYouMeanInstead(name, candidates);
     if (forgotten.length > 0) findings.push(...forgotten);
     else if (slip === null || didYouMeanInstead(name, namedBy('unknown-name')) !== null) notes.push(text);
     else notes.push(`${text}: ${slip}`);

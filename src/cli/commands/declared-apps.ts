@@ -119,10 +119,8 @@ async function applyApps(
       if (output.json) continue;
       if ('files' in answer) showPreview(output, answer);
       else showApplied(output, answer);
-      showWarnings(
-        output,
-        warnings.map((warning) => `${source.path}: ${warning}`),
-      );
+      const located = warnings.map((warning) => `${source.path}: ${warning}`);
+      showWarnings(output, located);
     } catch (error) {
       if (!isDirectory || !isRefusal(error)) throw error;
       refusals.push(new CtlError(error.exitCode, error.code, `${source.path}: ${error.message}`));

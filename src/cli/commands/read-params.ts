@@ -160,11 +160,8 @@ async function valuesAt(
 function levelNamed({ groups = [], members }: Payload, text: string): string {
   const group = groups.find(({ name }) => name.toLowerCase() === plainLabel(text).toLowerCase());
   if (group !== undefined) return group.name;
-  const found = findNamed(
-    text,
-    members.map(({ fp, label }) => ({ fingerprint: fp, label })),
-    '`history`',
-  );
+  const known = members.map(({ fp, label }) => ({ fingerprint: fp, label }));
+  const found = findNamed(text, known, '`history`');
   if (found.ok) return found.value.fingerprint;
   throw new CtlError(exitCodes.refused, found.reason.code, found.reason.message);
 }

@@ -74,10 +74,8 @@ async function confirmRecoveryKey({ request, output, io }: CommandContext, file:
 
 async function fingerprintOf(request: CommandContext['request'], member: string): Promise<string> {
   const peers = await request('/grove/peers');
-  const found = findByName(
-    member,
-    peers.map(({ label, fingerprint }) => ({ label: label ?? '', fingerprint })),
-  );
+  const known = peers.map(({ label, fingerprint }) => ({ label: label ?? '', fingerprint }));
+  const found = findByName(member, known);
   if (!found.ok) throw usageError(found.problem);
   return found.value.fingerprint;
 }

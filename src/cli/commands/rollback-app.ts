@@ -57,10 +57,8 @@ function showChoice(output: Output, app: string, chosen: AnswerOf<'/grove/rollba
   const from = replaced && replaced.digest !== release.digest ? ` from ${releaseName(replaced)}` : '';
   const heading = `rollback of ${app} for ${levelText(place)}${from} to ${releaseTitle(release)}:`;
   output.line(safeSentence(heading));
-  showNotes(
-    output,
-    passed_over.map(({ text }) => text),
-  );
+  const notes = passed_over.map(({ text }) => text);
+  showNotes(output, notes);
 }
 
 /** A digest may consist of decimal digits alone, so its length tells it from a version. */

@@ -47,13 +47,10 @@ export function seekHolderActor({ sources, fileLinks, ports }: FindNeeds) {
         const peers = promising()
           .map(([peer]) => peer)
           .filter((peer) => peer !== holder);
+        const others = peers.filter((peer) => peer !== nextHop);
         return [
           ...peers.filter((peer) => peer === nextHop),
-          ...inTurn(
-            peers.filter((peer) => peer !== nextHop),
-            rounds,
-            relaysMax,
-          ),
+          ...inTurn(others, rounds, relaysMax),
           ...stalled.filter((peer) => fileLinks.peers().has(peer)),
         ];
       };

@@ -163,16 +163,12 @@ export async function readFleet(
   const isRepaired = ({ member, app }: CountedApp) => 'repaired' in repairOf(parts, member, app);
   const apps: FleetApp[] = [];
   for (const [app, unsorted] of byName) {
+    const failing = unsorted.filter(({ state }) => isRetriable(state));
     apps.push({
       app,
       ...(await countApp(unsorted, wanted, { payload, valuesOf, definitionsOf, show, isRepaired, turns })),
       ...(unsorted.some(({ definition }) => definition) && {
-        can_roll_back: await canRollBack(
-          parts,
-          payload,
-          app,
-          unsorted.filter(({ state }) => isRetriable(state)),
-        ),
+        can_roll_back: await canRollBack(parts, payload, app, failing),
       }),
     });
     if (turns.isOver()) await turns.pause();
@@ -217,10 +213,8 @@ async function countApp(
     members.push({ fingerprint, label, ...show(one, words.ofMember(valuesOf(one), one)) });
     if (turns.isOver()) await turns.pause();
   }
-  const releases = runningReleases(
-    payload,
-    instances.map((one) => [one, definitions.get(one)?.running]),
-  );
+  const running = instances.map((one) => [one, definitions.get(one)?.running] as const);
+  const releases = runningReleases(payload, running);
   return {
     ...countsOf(all, texts, [...definitions.values()]),
     ...(releases.length > 0 && { releases }),

@@ -37,11 +37,9 @@ export async function progressOfVersion(
   const { system, clock, store } = sources;
   const newestUpTo = versionReader(store);
   const changedAt = places === undefined ? seq : await lastChangeOf(sources, places, seq);
-  const [payload, verdicts, meant] = [
-    currentPayload(sources),
-    verdictsOf(system, clock),
-    newestUpTo(seq)?.payload,
-  ];
+  const payload = currentPayload(sources);
+  const verdicts = verdictsOf(system, clock);
+  const meant = newestUpTo(seq)?.payload;
   if (payload === null || verdicts === null || system.membership?.role !== 'leader') {
     const leader = payload?.members.find(
       ({ fp }) => fp === payload.leader_fp && fp !== sources.ownFingerprint,

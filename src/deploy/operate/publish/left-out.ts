@@ -21,7 +21,7 @@ import {
   placeKey,
   valuesOf,
 } from '../../../node/protocol/index.ts';
-import type { Param, Payload, Place } from '../../../node/protocol/types.ts';
+import type { Param, Payload, Place, Value } from '../../../node/protocol/types.ts';
 import type { DeployCaller } from '../../method.ts';
 import { changedPlaces } from '../../rules.ts';
 import type { Published } from '../contract/publish-results.ts';
@@ -91,16 +91,9 @@ export function placesOnHold(
   members: WantedMembers,
 ): readonly LeftPlace[] {
   const { params, trial } = previewed.current;
-  const holds = byPlace(
-    (trial?.set ?? []).filter(
-      (value) =>
-        !isSealed(value) &&
-        isSameValue(
-          value,
-          params.find(({ name }) => name === value.name),
-        ),
-    ),
-  );
+  const ofGrove = ({ name }: Place) => params.find((param) => param.name === name);
+  const isHold = (value: Value) => !isSealed(value) && isSameValue(value, ofGrove(value));
+  const holds = byPlace((trial?.set ?? []).filter(isHold));
   const wanted = byPlace(allValues(previewed.after));
   return untriedPlaces(call, previewed, members).places.filter(
     (place) => holds.has(placeKey(place)) && wanted.has(placeKey(place)),

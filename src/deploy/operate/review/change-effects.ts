@@ -39,10 +39,8 @@ export function unfollowedNames({ node, before, changes }: Review): readonly Unf
   const ofApps = changes.flatMap((one) =>
     one.change === 'param-set' && one.kind === 'app' ? [one.name, ...followedBy(one.new_value ?? '')] : [],
   );
-  return unfollowed(
-    node,
-    [...names].filter((name) => !ofApps.includes(name)),
-  );
+  const others = [...names].filter((name) => !ofApps.includes(name));
+  return unfollowed(node, others);
 }
 
 export function emptyRequired({ node, after, changes }: Review): readonly string[] {

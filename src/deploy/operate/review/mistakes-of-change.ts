@@ -59,10 +59,8 @@ export function emptyGroups({ call, before, after, changes }: Review): readonly 
   ];
   return empty.flatMap(({ name }) => {
     if (ofTokens.some((group) => group.toLowerCase() === name.toLowerCase())) return [];
-    const hint = didYouMean(
-      name,
-      known.filter((other) => other !== name),
-    );
+    const others = known.filter((other) => other !== name);
+    const hint = didYouMean(name, others);
     const message = `the group ${name} is new, and has no member and no token, so its values reach nobody${hint === null ? '' : `: ${hint}`}`;
     return [{ code: 'empty-group', name, message }];
   });

@@ -57,10 +57,8 @@ export function failedReleases(
   const failed = new Set(sources.store.note(failedReleasesNote));
   for (const [name, values] of groupedBy(judged, (one) => one.name)) {
     const witnesses = [...witnessesOf(sources, current, appOfParam(name) ?? name).values()];
-    const [running, blamed] = [
-      new Set(witnesses.map((one) => one.runs)),
-      new Set(witnesses.map((one) => one.failedWith)),
-    ];
+    const running = new Set(witnesses.map((one) => one.runs));
+    const blamed = new Set(witnesses.map((one) => one.failedWith));
     for (const digest of values.flatMap(({ value }) => definitionIn(current, value)?.digest ?? [])) {
       if (running.has(shortDigest(digest))) failed.delete(digest);
       else if (blamed.has(shortDigest(digest))) failed.add(digest);

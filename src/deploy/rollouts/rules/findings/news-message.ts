@@ -18,13 +18,11 @@ type Line = readonly [kind: Subject['kind'], text: string];
 
 /** `sender`: the name of the sending node. */
 export function newsMessage(sender: string, { greets, alarms, allClears, aborted }: News): string {
+  const ranked = [...alarms.values()].toSorted((left, right) => rankOf(left) - rankOf(right));
   const lines: readonly Line[] = [
     ...(greets ? [['problem', 'This node will tell you here when something breaks.'] as const] : []),
     ...aborted.map((trial): Line => ['trial', abortText(trial)]),
-    ...linesOf(
-      [...alarms.values()].toSorted((left, right) => rankOf(left) - rankOf(right)),
-      alarmText,
-    ),
+    ...linesOf(ranked, alarmText),
     ...linesOf([...allClears.values()], allClearText),
   ];
   const kinds = new Set(lines.map(([kind]) => kind));
