@@ -12,8 +12,8 @@ import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
 
 /**
- * Returns the functions with which an actor accepts and forwards routed messages. `pathOf` gives the route in
- * a message's direction of travel, with its author first.
+ * Returns the functions with which an actor accepts and forwards routed messages. `pathOf` lists the members
+ * that a message passes through, from its author to its receiver.
  */
 export function openRouteRelay<Message extends DiagnosisMessage | RunMessage>(
   { links, ports }: Needs<'links', 'signer'>,

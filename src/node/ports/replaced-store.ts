@@ -41,7 +41,9 @@ export interface HandedPayload {
 }
 
 export interface ReplacedStore {
-  /** All rows that are not closed, oldest first. */
+  /**
+   * The replaced payloads that still need attention, oldest first. Those in the state `closed` are left out.
+   */
   replacedPayloads(): readonly ReplacedRow[];
   isReplacedClosed(hash: string): boolean;
   /**

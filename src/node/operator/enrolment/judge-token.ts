@@ -32,9 +32,9 @@ export function opensGate(use: TokenUse, now: number): boolean {
   if (state === 'valid' || state === 'withdrawn') return state === 'valid';
   const { token, enrolments } = use;
   const endedAt = enrolments.length >= token.usesMax ? enrolments.at(-1)?.at : token.expiresAt;
-  // Unknown keys may connect for `explainMs` after the token has ended. If the clock was set back, the end
-  // can appear to lie far in the future. Use the absolute difference, so that unknown keys are not let in for
-  // all the time until then.
+  // Unknown keys may connect for `explainMs` after the token has ended. If the clock was set back, the
+  // token's end can appear to lie far in the future, and unknown keys could connect until then. Taking the
+  // absolute difference between now and that end prevents this.
   return Math.abs(now - (parseTimestamp(endedAt ?? '') ?? 0)) < enrolmentLimits.explainMs;
 }
 

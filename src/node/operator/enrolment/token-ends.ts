@@ -20,8 +20,8 @@ export interface TokenEndsOptions {
   /** Milliseconds of a monotonic clock. */
   elapsedMs(): number;
   /**
-   * Called if the tokens' remaining times cannot be stored in the background, either from a timer or while
-   * the node stops.
+   * Called when a background write of the tokens' remaining times fails. A timer makes such writes, and so
+   * does a node that stops.
    */
   failed(error: unknown): void;
 }

@@ -236,8 +236,8 @@ export function openValue(payload: Payload, secret: SealedValue, own: OwnKey): R
  * Copies the values of groups and members into a new grove that replaces the grove `from`. A trial is not
  * copied.
  *
- * If this node cannot decrypt a secret, the secret is kept as an empty entry without keys. Otherwise the
- * members that used it would silently fall back to their group's or the grove's value.
+ * A secret that this node cannot decrypt is kept as an empty entry without keys. If the entry were dropped,
+ * the members that used it would silently fall back to their group's or the grove's value.
  */
 export function* carryValuesInSteps(
   from: Payload,

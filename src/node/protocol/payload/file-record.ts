@@ -28,8 +28,9 @@ import type { Change, FileFacts, FileRecord, Payload, Place, TakenBack, Value } 
 import { appOfParam, shortDigest } from './signed-app.ts';
 
 /**
- * The maximum number of undone values in the record. The limit is high because a single undo can affect a
- * value of every site, for example when it reverses a change to a CSV table of sites.
+ * The maximum number of values that the file record remembers as taken back by an operator. The limit is high
+ * because a single revert can affect a value of every site, for example when it reverses a change to a CSV
+ * table of sites.
  */
 const takenBackMax = 4_096;
 

@@ -6,10 +6,10 @@
  * node therefore accepts a long message only from a known member, and only up to the capacity that the node
  * knows.
  *
- * That is a problem for a site that was off while the capacity was raised. The site may also not know the
- * only peer that it can reach. That peer could be a new hub, or a standby that was removed by a thief with
- * the leader's key. So before it sends a long payload, the peer sends the roster, which fits within the
- * default limit.
+ * That is a problem for a site that was off while the capacity was raised. It is also a problem if the only
+ * peer that the site can reach is missing from the site's list of members. Such a peer could be a new hub. It
+ * could also be a standby that recovered the grove after a thief had removed it with the leader's stolen key.
+ * So before a peer sends a long payload, it sends the roster, which fits within the default limit.
  *
  * What must always hold: a roster only allows its sender to send a longer message. The payload in that
  * message is judged like any other.

@@ -66,7 +66,7 @@ export function readParams({ apps, others, uses }: ReportFields): FollowedParams
   };
 }
 
-/** Whether a list of digests in a report has this param. */
+/** Whether a report lists the param `name`. A report lists params by short hashes of their names. */
 export function listsName(digests: string, name: string): boolean {
   return listsDigest(digests, nameDigest(name));
 }
