@@ -9,15 +9,7 @@ import { join } from 'node:path';
 import type { Cast } from './demo-node.ts';
 import { laptopOf } from './signed-app.ts';
 
-export interface OwnApp {
-  readonly name: string;
-  /** The file to edit. */
-  readonly source: string;
-  /** The member's copy of that file. */
-  readonly target: string;
-  /** The definition. */
-  readonly file: string;
-}
+export type OwnApp = Awaited<ReturnType<typeof deployOwnApp>>;
 
 const name = 'welcome';
 const script = `# The health check runs this script. If it fails, the member undoes the release.
@@ -28,10 +20,14 @@ echo "Hello from the first release"
  * Writes the app beside the key that the nodes trust, and deploys its first release, to which the user can
  * roll back.
  */
-export async function deployOwnApp(cast: Cast): Promise<OwnApp> {
+export async function deployOwnApp(cast: Cast) {
   const { leader, second } = cast;
   const { laptop, key } = laptopOf(cast);
-  const [source, file] = [join(laptop, `${name}.sh`), join(laptop, `${name}.yaml`)];
+  /** The definition. */
+  const file = join(laptop, `${name}.yaml`);
+  /** The file to edit. */
+  const source = join(laptop, `${name}.sh`);
+  /** The member's copy of that file. */
   const target = `${second.dataDir}-${name}.sh`;
   writeFileSync(source, script);
   writeFileSync(file, definition(target));

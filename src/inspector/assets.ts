@@ -24,22 +24,20 @@ const types: { readonly [extension: string]: string } = {
   txt: 'text/plain; charset=utf-8',
 };
 
-export interface Assets {
-  /** False when the page has no such file. */
-  serve(path: string, response: ServerResponse): Promise<boolean>;
-}
+export type Assets = ReturnType<typeof createAssets>;
 
 /** Where `npm run build` puts the page. */
 export function findPage(): string {
   return join(packageRoot(), 'dist', 'inspector');
 }
 
-export function createAssets(directory: string): Assets {
+export function createAssets(directory: string) {
   const names = new Set(listFiles(directory));
   /** Only files whose name changes with their content. */
   const compressed = new Map<string, Promise<Buffer>>();
   return {
-    serve: async (path, response) => {
+    /** False when the page has no such file. */
+    serve: async (path: string, response: ServerResponse): Promise<boolean> => {
       const name = path === '/' ? 'index.html' : path.slice(1);
       const type = types[posix.extname(name).slice(1)];
       if (!names.has(name) || type === undefined) return false;

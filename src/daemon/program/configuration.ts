@@ -107,16 +107,7 @@ export function readConfiguration(
   };
 }
 
-interface CommandLine {
-  readonly dataDir: string | undefined;
-  readonly config: string | undefined;
-  /** What to do instead of starting the node. */
-  readonly task: Pick<Configuration, 'check' | 'newIdentity'>;
-  readonly settings: object;
-  readonly warnings: readonly string[];
-}
-
-function readCommandLine(argv: readonly string[]): CommandLine {
+function readCommandLine(argv: readonly string[]) {
   let text = '';
   const command = daemonCommand()
     .exitOverride()
@@ -134,9 +125,10 @@ function readCommandLine(argv: readonly string[]): CommandLine {
     if (!(error instanceof CommanderError)) throw error;
     throw new ConfigurationError(text.trimEnd().replace(/^error: /, ''), error.exitCode === 0);
   }
-  const options = command.opts<Pick<CommandLine, 'dataDir' | 'config'> & CommandLine['task']>();
+  const options = command.opts<{ dataDir?: string; config?: string; check?: true; newIdentity?: true }>();
   const { dataDir, config, check, newIdentity } = options;
   if (dataDir === '') throw new ConfigurationError('--data-dir names no directory');
+  /** What to do instead of starting the node. */
   const task = { ...(check && { check }), ...(newIdentity && { newIdentity }) };
   const settings = gatherSettings(settingRows, (row) => fromOptions(row, options));
   return { dataDir, config, task, warnings, settings };

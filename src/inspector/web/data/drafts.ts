@@ -9,33 +9,13 @@ import { closeDialog, decidedOn, shownVersion } from '../grove/dialog-state.ts';
 const drafts = new Map<string, { readonly typed: unknown; readonly decidedOn: Signal<number> }>();
 const draftsMax = 32;
 
-export interface Draft<Typed> {
-  readonly typed: Typed;
-  /**
-   * The version on the screen when the draft began. With a later one, old text would overwrite a colleague's
-   * change.
-   */
-  readonly decidedOn: Signal<number>;
-  readonly change: (typed: Typed) => void;
-  /**
-   * Deletes the draft after it was sent or discarded, so that the next dialog starts with the initial values.
-   */
-  readonly forget: () => void;
-  /**
-   * Closes the dialog and forgets the draft. While a request `isWaiting`, the draft stays for another
-   * attempt.
-   */
-  readonly close: (isWaiting?: boolean) => void;
-  /** It comes from an earlier dialog. */
-  readonly isFromBefore: boolean;
-  readonly beginAnew: () => void;
-}
+export type Draft<Typed> = ReturnType<typeof useDraft<Typed>>;
 
 /**
  * `key` names the dialog's subject; `initial` holds the values shown without a draft. `kept` leaves out what
  * must end with the dialog.
  */
-export function useDraft<Typed>(key: string, initial: Typed, kept = (typed: Typed) => typed): Draft<Typed> {
+export function useDraft<Typed>(key: string, initial: Typed, kept = (typed: Typed) => typed) {
   const [isFromBefore, setFromBefore] = useState(drafts.has(key));
   const [typed, setTyped] = useState<Typed>((drafts.get(key)?.typed as Typed | undefined) ?? initial);
   const [version] = useState(() => drafts.get(key)?.decidedOn ?? signal(decidedOn.peek()));
@@ -44,19 +24,32 @@ export function useDraft<Typed>(key: string, initial: Typed, kept = (typed: Type
   const forget = () => drafts.get(key) === own.current && drafts.delete(key);
   return {
     typed,
+    /**
+     * The version on the screen when the draft began. With a later one, old text would overwrite a
+     * colleague's change.
+     */
     decidedOn: version,
-    change: (next) => {
+    change: (next: Typed) => {
       drafts.delete(key);
       own.current = { typed: kept(next), decidedOn: version };
       drafts.set(key, own.current);
       for (const oldest of drafts.keys()) if (drafts.size > draftsMax) drafts.delete(oldest);
       setTyped(next);
     },
+    /**
+     * Deletes the draft after it was sent or discarded, so that the next dialog starts with the initial
+     * values.
+     */
     forget,
-    close: (isWaiting) => {
+    /**
+     * Closes the dialog and forgets the draft. While a request `isWaiting`, the draft stays for another
+     * attempt.
+     */
+    close: (isWaiting?: boolean) => {
       if (!isWaiting) forget();
       closeDialog();
     },
+    /** It comes from an earlier dialog. */
     isFromBefore,
     beginAnew: () => {
       drafts.delete(key);

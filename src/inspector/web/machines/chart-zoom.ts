@@ -1,16 +1,7 @@
 /** Moves and scales a drawing inside its frame: by wheel, drag, pinch, keyboard and buttons. */
 import type { Box, Point } from '../../charts/index.ts';
 
-export interface Zoom {
-  fit(): void;
-  by(factor: number): void;
-  zoomAt(factor: number, x: number, y: number): void;
-  move(dx: number, dy: number): void;
-  /** Brings a box of the drawing to the middle, at a scale that can be read. */
-  show(box: Box): void;
-  readonly scale: () => number;
-  stop(): void;
-}
+export type Zoom = ReturnType<typeof createZoom>;
 
 const scaleMin = 0.08;
 const scaleMax = 3;
@@ -22,7 +13,7 @@ const topMargin = 48;
 type Size = Omit<Box, keyof Point>;
 
 /** `layer` is moved, `frame` listens. `drawing` is the size of what the layer holds. */
-export function createZoom(frame: SVGSVGElement, layer: SVGGElement, drawing: Size): Zoom {
+export function createZoom(frame: SVGSVGElement, layer: SVGGElement, drawing: Size) {
   let x = 0;
   let y = 0;
   let k = 1;
@@ -38,7 +29,7 @@ export function createZoom(frame: SVGSVGElement, layer: SVGGElement, drawing: Si
     apply();
   }
 
-  const zoom: Zoom = {
+  const zoom = {
     fit: () => {
       const { width, height } = size();
       const room = { width: width - 2 * margin, height: height - topMargin - margin };
@@ -47,11 +38,12 @@ export function createZoom(frame: SVGSVGElement, layer: SVGGElement, drawing: Si
       y = topMargin + (room.height - drawing.height * k) / 2;
       apply();
     },
-    by: (factor) => {
+    by: (factor: number) => {
       const { width, height } = size();
       zoomAt(factor, width / 2, height / 2);
     },
-    show: (box) => {
+    /** Brings a box of the drawing to the middle, at a scale that can be read. */
+    show: (box: Box) => {
       const { width, height } = size();
       k = Math.max(k, readable);
       x = placed(width / 2 - (box.x + box.width / 2) * k, margin, width - margin - drawing.width * k);
@@ -62,7 +54,7 @@ export function createZoom(frame: SVGSVGElement, layer: SVGGElement, drawing: Si
     },
     scale: () => k,
     zoomAt,
-    move: (dx, dy) => {
+    move: (dx: number, dy: number) => {
       x += dx;
       y += dy;
       apply();

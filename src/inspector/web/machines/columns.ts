@@ -4,18 +4,10 @@ import { inOrder, type Lifeline } from './actor-names.ts';
 const columnWidthMin = 72;
 const columnWidthMax = 150;
 
-export interface Columns {
-  readonly heads: readonly Lifeline[];
-  /** The column of each lifeline, by its key. */
-  readonly places: ReadonlyMap<string, number>;
-  /** Of one column, in pixels. */
-  readonly width: number;
-  /** Of a row, in pixels: the screen's, unless the columns need more. */
-  readonly rowWidth: number;
-}
+export type Columns = ReturnType<typeof columnsOfLifelines>;
 
 /** When there is no room for all, the peer actors share one column, and then the other nodes do. */
-export function columnsOfLifelines(lines: readonly Lifeline[], room: number, mayShare: boolean): Columns {
+export function columnsOfLifelines(lines: readonly Lifeline[], room: number, mayShare: boolean) {
   const ordered = inOrder(lines);
   let groups: readonly (readonly Lifeline[])[] = ordered.map((line) => [line]);
   for (const kind of mayShare ? (['actor', 'remote'] as const) : []) {
@@ -33,8 +25,11 @@ export function columnsOfLifelines(lines: readonly Lifeline[], room: number, may
   );
   return {
     heads: groups.flatMap(headOf),
+    /** The column of each lifeline, by its key. */
     places: new Map(groups.flatMap((group, place) => group.map(({ key }) => [key, place] as const))),
+    /** Of one column, in pixels. */
     width,
+    /** Of a row, in pixels: the screen's, unless the columns need more. */
     rowWidth: Math.max(Math.floor(room), groups.length * width, width),
   };
 }

@@ -11,25 +11,20 @@ import { Tick } from '../parts/tick.tsx';
 
 export const labelHint = 'The name people know it by: a place or a machine. 64 characters at most.';
 
-interface Replacement {
-  /** The member that has the typed label and may be removed for it; null if the label is free. */
-  readonly holder: Member | null;
-  readonly isMeant: boolean;
-  readonly mean: (isMeant: boolean) => void;
-  /** The request's params. */
-  readonly params: { readonly replace?: true };
-}
+type Replacement = ReturnType<typeof useReplacement>;
 
 /** `fingerprint`: the machine that is to have the label, as it was typed. */
-export function useReplacement(fingerprint: string, label: string): Replacement {
+export function useReplacement(fingerprint: string, label: string) {
   // The confirmation is for one machine: another label asks again.
   const [removed, remove] = useState<string | null>(null);
   const holder = holderOf(label, plainFingerprint(fingerprint));
   const isMeant = holder !== null && removed === holder.fingerprint;
   return {
+    /** The member that has the typed label and may be removed for it; null if the label is free. */
     holder,
     isMeant,
-    mean: (isTicked) => remove(isTicked && holder !== null ? holder.fingerprint : null),
+    mean: (isTicked: boolean) => remove(isTicked && holder !== null ? holder.fingerprint : null),
+    /** The request's params. */
     params: isMeant ? { replace: true } : {},
   };
 }
