@@ -7,9 +7,10 @@
  * process keeps what it read at its start. Nothing here follows a file by itself.
  */
 import type { HookRun } from '../../deploy/ports.ts';
+import type { Timers } from './programs.ts';
 import { shopSettingsFiles, shopUnitFile } from './shop-app.ts';
 import type { SimulatedFiles } from './simulated-files.ts';
-import { type DiskTimers, writeBackMs } from './unflushed-writes.ts';
+import { writeBackMs } from './unflushed-writes.ts';
 
 /** The installed version of each package. Null: missing, or half installed. */
 type Packages = { readonly [Name in 'runtime' | 'release']: string | null };
@@ -38,16 +39,16 @@ export class ModelledMachine {
    */
   isJammed: () => boolean = () => false;
   readonly #files: SimulatedFiles;
-  readonly #timers: DiskTimers;
+  readonly #timers: Timers;
   #packages: Packages = { runtime: null, release: null };
   #flushed: Packages = this.#packages;
-  #writeBack: ReturnType<DiskTimers['schedule']> | null = null;
+  #writeBack: unknown = null;
   #loadedUnit: string | null = null;
   #process: ShopProcess | null = null;
   #hangs = false;
   #isOn = true;
 
-  constructor(files: SimulatedFiles, timers: DiskTimers) {
+  constructor(files: SimulatedFiles, timers: Timers) {
     this.#files = files;
     this.#timers = timers;
   }
@@ -91,7 +92,7 @@ export class ModelledMachine {
 
   flush(): void {
     this.#flushed = this.#packages;
-    if (this.#writeBack !== null) this.#timers.cancel(this.#writeBack);
+    if (this.#writeBack !== null) this.#timers.clearTimeout(this.#writeBack);
     this.#writeBack = null;
   }
 
@@ -116,7 +117,7 @@ export class ModelledMachine {
     if (version === null || this.#packages[name] === version) return { ms: probeMs };
     const write = (written: string | null) => {
       this.#packages = { ...this.#packages, [name]: written };
-      this.#writeBack ??= this.#timers.schedule(writeBackMs, () => this.flush());
+      this.#writeBack ??= this.#timers.setTimeout(() => this.flush(), writeBackMs);
     };
     write(null);
     return { ms: installMs, finish: () => write(version) };

@@ -3,32 +3,27 @@
  * before the first unflushed write, so only nodes that lose power in the plan use it.
  */
 import { flushDelayMs } from '../../node/store/index.ts';
-import type { Due } from './due-heap.ts';
+import type { Timers } from './programs.ts';
 
 /** A system writes by itself what nobody flushed, after this time. */
 export const writeBackMs = 30_000;
 
-export interface DiskTimers {
-  schedule(delayMs: number, run: () => void): Due;
-  cancel(due: Due): void;
-}
-
 export class UnflushedWrites {
-  readonly #timers: DiskTimers;
+  readonly #timers: Timers;
   /** The database as of the last flush; null when no write came after it. */
   #image: Uint8Array | null = null;
   /** The process flushes, or the system writes back. */
-  #flush: Due | null = null;
-  #writeBack: Due | null = null;
+  #flush: unknown = null;
+  #writeBack: unknown = null;
 
-  constructor(timers: DiskTimers) {
+  constructor(timers: Timers) {
     this.#timers = timers;
   }
 
   /** Called before an unflushed write. After a payload the process flushes soon. */
   writing(image: () => Uint8Array, isPayload: boolean): void {
     this.#image ??= image();
-    this.#writeBack ??= this.#timers.schedule(writeBackMs, () => this.flushed());
+    this.#writeBack ??= this.#timers.setTimeout(() => this.flushed(), writeBackMs);
     if (isPayload) this.#flushSoon();
   }
 
@@ -41,13 +36,13 @@ export class UnflushedWrites {
   flushed(): void {
     this.#image = null;
     this.processDied();
-    if (this.#writeBack !== null) this.#timers.cancel(this.#writeBack);
+    if (this.#writeBack !== null) this.#timers.clearTimeout(this.#writeBack);
     this.#writeBack = null;
   }
 
   /** Nobody is there to flush. */
   processDied(): void {
-    if (this.#flush !== null) this.#timers.cancel(this.#flush);
+    if (this.#flush !== null) this.#timers.clearTimeout(this.#flush);
     this.#flush = null;
   }
 
@@ -59,6 +54,6 @@ export class UnflushedWrites {
   }
 
   #flushSoon(): void {
-    this.#flush ??= this.#timers.schedule(flushDelayMs, () => this.flushed());
+    this.#flush ??= this.#timers.setTimeout(() => this.flushed(), flushDelayMs);
   }
 }
