@@ -21,13 +21,10 @@ interface AddressFileOptions {
   readonly listening: readonly string[];
   readonly clock: Clock;
   readonly log: NodeLog;
-  /** Keeps the file's block for the next start. */
-  readonly keepsSpare?: boolean;
 }
 
 /** Writes the file at once. If that fails, it reports a problem and retries. */
-export function writeAddressFile(options: AddressFileOptions) {
-  const { dataDir, listening, clock, log, keepsSpare } = options;
+export function writeAddressFile({ dataDir, listening, clock, log }: AddressFileOptions) {
   const path = join(dataDir, addressFileName);
   const spare = join(dataDir, spareName);
   const bytes = Buffer.from(`${listening.join('\n')}\n`);
@@ -51,14 +48,13 @@ export function writeAddressFile(options: AddressFileOptions) {
   return {
     /** The problem to report while the file cannot be written. */
     problems: (): readonly Problem[] => (problem === null ? [] : [problem]),
-    /** Stops writing the file and removes it. */
+    /** Stops writing the file and renames it to the spare, which keeps its block for the next start. */
     remove: () => {
       clock.clearTimeout(retry);
       // After a failed write, a file with this name was written by somebody else and stays.
       if (problem !== null) return;
       try {
-        if (keepsSpare) renameSync(path, spare);
-        else rmSync(path);
+        renameSync(path, spare);
       } catch (error) {
         if (isDiskFull(error)) rmSync(path);
         else if (!isCode(error, 'EROFS', 'ENOENT')) throw error;

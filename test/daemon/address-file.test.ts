@@ -38,7 +38,7 @@ it('replaces a leftover file at once, and stays until the node removes it', () =
   expect([readNodeAddresses(dataDir), readdirSync(dataDir)]).toEqual([listening, ['oi.address']]);
   expect([file.problems(), clock.pending]).toEqual([[], 0]);
   file.remove();
-  expect(readdirSync(dataDir)).toEqual([]);
+  expect(readdirSync(dataDir)).toEqual(['reserve.address']);
 });
 
 it('is reported as a problem while it cannot be written, and written as soon as possible', () => {
