@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { FieldNode } from '../field/field-node.mjs';
 import { listening } from '../field/groves.mjs';
 import { builds } from '../lib/builds.mjs';
+import { processorNs } from '../lib/process-cost.mjs';
 import { mean, median } from '../lib/statistics.mjs';
 import { sleep } from '../lib/time.mjs';
 import { startActivator } from './activator.mjs';
@@ -221,8 +222,10 @@ const totals = (samples, field) => samples.map((sample) => sum(sample.map((one) 
 const sum = (numbers) => numbers.reduce((total, number) => total + number, 0);
 const statOf = (pid) => readOf(pid, 'stat').split(') ').at(-1).split(' ').map(Number);
 
-/** Includes the children that have ended. */
-const processorMsOf = (pid) => sum(statOf(pid).slice(11, 15)) * msPerTick;
+/** An idle process uses a few ticks a minute, so only the children that have ended are counted in ticks. */
+function processorMsOf(pid) {
+  return unlessEnded(() => processorNs(pid), 0) / 1e6 + sum(statOf(pid).slice(13, 15)) * msPerTick;
+}
 
 function descendantsOf(parent) {
   const children = readdirSync('/proc')
@@ -231,12 +234,16 @@ function descendantsOf(parent) {
   return children.flatMap((pid) => [pid, ...descendantsOf(pid)]);
 }
 
-/** Empty for a process that has just ended. */
 function readOf(pid, name) {
+  return unlessEnded(() => readFileSync(`/proc/${pid}/${name}`, 'utf8'), '');
+}
+
+/** Returns `fallback` for a process that has just ended. */
+function unlessEnded(read, fallback) {
   try {
-    return readFileSync(`/proc/${pid}/${name}`, 'utf8');
+    return read();
   } catch (error) {
-    if (error.code === 'ENOENT' || error.code === 'ESRCH') return '';
+    if (error.code === 'ENOENT' || error.code === 'ESRCH') return fallback;
     throw error;
   }
 }
