@@ -1,5 +1,7 @@
 /** The system's users by name: the same user may have another number on another machine. */
 import { spawnSync } from 'node:child_process';
+import { userInfo } from 'node:os';
+import { orElse } from './file-reason.ts';
 
 export interface Owner {
   readonly uid: number;
@@ -15,6 +17,20 @@ const lookUpMsMax = 10_000;
 
 /** Null when the machine has no such user. `user` is a name or a number. */
 export function findAccount(user: string): Account | null {
+  return (user === 'root' ? ownRootAccount() : null) ?? askForAccount(user);
+}
+
+/**
+ * Null unless this process is root. The helper looks up the app's user for each health check, and starting
+ * `getent` is costly. Other users may come from a directory service, whose answer needs a time limit.
+ */
+function ownRootAccount(): Account | null {
+  if (process.geteuid?.() !== 0) return null;
+  const own = orElse(() => userInfo(), null, 'ERR_SYSTEM_ERROR');
+  return own?.username === 'root' ? { name: 'root', uid: own.uid, gid: own.gid, home: own.homedir } : null;
+}
+
+function askForAccount(user: string): Account | null {
   const [name, , uid, gid, , home] = askSystem('getent', 'passwd', user)?.split(':') ?? [];
   if (name === undefined || home === undefined) return null;
   return { name, uid: Number(uid), gid: Number(gid), home };
