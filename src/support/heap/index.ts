@@ -37,7 +37,8 @@ export const helperThreadFlag = '--v8-pool-size=1';
 
 /**
  * Modules of Node that every node uses. Node ships their compiled code, which V8 refuses once a flag has
- * changed. Loading them before that saves a tenth of the processor time of a start.
+ * changed. Loading them before that saves a tenth of the processor time of a start. `tls` is left out: it
+ * takes almost 2 MiB, and a node whose links all use QUIC never needs it.
  */
 const builtInModules = [
   'child_process',
@@ -47,7 +48,6 @@ const builtInModules = [
   'os',
   'perf_hooks',
   'stream',
-  'tls',
   'worker_threads',
 ];
 

@@ -92,6 +92,10 @@ it('the collection waits for the command of an app', async () => {
   expect(await notesOf(steps)).toEqual(['kept', 0, 'given back']);
 });
 
+it('the preloaded modules leave out TLS, which would load all root certificates', async () => {
+  expect(await notesOf(`notes.push(process.moduleLoadList.includes('NativeModule tls'));`)).toEqual([false]);
+});
+
 it.each(['daemon', 'helper'])(
   'the bundles of the %s take one byte a letter, and do not import HTTP',
   (program) => {
