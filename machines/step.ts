@@ -5,7 +5,7 @@
  * A step is a pure function that takes a context and an event, and returns changes to the context and a list
  * of effects.
  */
-export interface Step<Context, Effect> {
+export interface ChartStep<Context, Effect> {
   readonly changes: Partial<Context>;
   readonly effects: readonly Effect[];
 }
@@ -22,17 +22,19 @@ export function hasChanges(changes: object): boolean {
 }
 
 /** Builds the result of a step that only changes the context, and has no effects. */
-export function changing<Context>(changes: Partial<NoInfer<Context>>): Step<Context, never> {
+export function changing<Context>(changes: Partial<NoInfer<Context>>): ChartStep<Context, never> {
   return { changes, effects: [] };
 }
 
 /** Builds the result of a step that only has effects, and does not change the context. */
-export function sending<Context, Effect>(...effects: NoInfer<Effect>[]): Step<Context, Effect> {
+export function sending<Context, Effect>(...effects: NoInfer<Effect>[]): ChartStep<Context, Effect> {
   return { changes: {}, effects };
 }
 
 /** Combines the results of steps: the last change of a field wins, and the effects keep their order. */
-export function together<Context, Effect>(...steps: readonly Step<Context, Effect>[]): Step<Context, Effect> {
+export function together<Context, Effect>(
+  ...steps: readonly ChartStep<Context, Effect>[]
+): ChartStep<Context, Effect> {
   const changes: Partial<Context> = {};
   let effects: readonly Effect[] = [];
   for (const step of steps) {
@@ -47,10 +49,10 @@ export function together<Context, Effect>(...steps: readonly Step<Context, Effec
  * changes of the steps before it.
  */
 export function chain<Context, Event, Changed, Effect>(
-  ...steps: readonly ((context: Context, event: Event) => Step<Changed, Effect>)[]
+  ...steps: readonly ((context: Context, event: Event) => ChartStep<Changed, Effect>)[]
 ) {
   return (context: Context, event: Event) =>
-    steps.reduce<Step<Changed, Effect>>(
+    steps.reduce<ChartStep<Changed, Effect>>(
       (taken, step) => together(taken, step({ ...context, ...taken.changes }, event)),
       nothing,
     );

@@ -13,7 +13,7 @@ import type { GroveLog } from '../grove-ports.ts';
 import type { Inbox } from '../inbox.ts';
 import { storeFailureOf, whenStoreFails } from '../store-failure.ts';
 import { throwUncaught } from '../timers.ts';
-import { EventReader, type EventSource } from './event-reader.ts';
+import { EventReader, type ReadableEventLog } from './event-reader.ts';
 
 /**
  * Events wait this long at most, so that several are written in one batch. A killed process loses that batch.
@@ -142,7 +142,7 @@ export function createEventLog(parts: {
 }
 
 /** The stored events, followed by those that are not written yet. */
-class KeptEvents implements EventSource {
+class KeptEvents implements ReadableEventLog {
   newest: string;
   lostTo = '';
   readonly #store: GroveStore;

@@ -5,7 +5,7 @@
 import type { EventDelivery, StoredEvent } from '../../src/node/ports/index.ts';
 
 /** The event log as a subscriber reads it. */
-export interface EventSource {
+export interface ReadableEventLog {
   /** Id of the newest event; empty before the first event. */
   readonly newest: string;
   /** Id of the newest event that was dropped before it was written; empty if none was dropped. */
@@ -22,7 +22,7 @@ export interface EventSource {
 }
 
 export class EventReader {
-  readonly #source: EventSource;
+  readonly #source: ReadableEventLog;
   readonly #deliver: (delivery: EventDelivery) => boolean;
   /** The id of the last event that was delivered or skipped. */
   #cursor: string;
@@ -36,7 +36,7 @@ export class EventReader {
    * Delivery begins after the event with the id `since`. Pass an empty string to begin with the oldest event,
    * or null to get only new events.
    */
-  constructor(source: EventSource, since: string | null, deliver: (delivery: EventDelivery) => boolean) {
+  constructor(source: ReadableEventLog, since: string | null, deliver: (delivery: EventDelivery) => boolean) {
     this.#source = source;
     this.#deliver = deliver;
     // `since` may be later than the newest event in the log, because a process that was killed may have

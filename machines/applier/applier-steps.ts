@@ -10,7 +10,7 @@ import {
 } from '../../src/node/protocol/index.ts';
 import type { FromApplier, MembershipChanged } from '../events.ts';
 import type { Candidate } from '../peer/peer-events.ts';
-import { changing, nothing, type Step, sending } from '../step.ts';
+import { type ChartStep, changing, nothing, sending } from '../step.ts';
 import type { PayloadStored } from './applier-actors.ts';
 import {
   type ApplierContext,
@@ -31,7 +31,7 @@ import {
   verdictOutcome,
 } from './applier-judgement.ts';
 
-type ApplierStep = Step<ApplierContext, FromApplier>;
+type ApplierStep = ChartStep<ApplierContext, FromApplier>;
 
 export function queueCandidate({ queue }: ApplierContext, arrival: Candidate): ApplierStep {
   const { linkId, fingerprint, boot, message } = arrival;

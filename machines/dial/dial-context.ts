@@ -21,7 +21,7 @@ import {
   waysInOfRows,
   withWaysIn,
 } from '../../src/node/protocol/index.ts';
-import type { Step } from '../step.ts';
+import type { ChartStep } from '../step.ts';
 import { dialDelays } from './dial-delays.ts';
 import type { FromDialLoop } from './dial-events.ts';
 
@@ -159,7 +159,7 @@ export type DialEffect =
   | { readonly do: 'save-later' | 'save-never' | 'advertise-later' | 'want-round' | 'stop-probe' }
   | { readonly do: 'send'; readonly event: FromDialLoop };
 
-export type DialStep = Step<DialContext, DialEffect>;
+export type DialStep = ChartStep<DialContext, DialEffect>;
 
 export function initialDialContext(input: DialInput): DialContext {
   const { fingerprint, members, leads, listensOnLoopback, at } = input;

@@ -8,7 +8,7 @@ import type { GroveEvent } from '../grove-events.ts';
 import type { PeerInput } from '../peer/peer-context.ts';
 import type { LinkEnded, LinkReady, LinksToPeer } from '../peer/peer-events.ts';
 import type { ToPublisher } from '../publisher/publisher-events.ts';
-import type { Step } from '../step.ts';
+import type { ChartStep } from '../step.ts';
 import type { ToJoin } from '../supervisor/join-events.ts';
 
 export interface LinkRecord {
@@ -142,7 +142,7 @@ export type LinkEffect =
   | { readonly do: 'forgive-later'; readonly fingerprint: string }
   | { readonly do: 'emit'; readonly event: GroveEvent };
 
-export type LinkStep = Step<LinkMemory & Pick<NodeFacts, 'join'>, LinkEffect>;
+export type LinkStep = ChartStep<LinkMemory & Pick<NodeFacts, 'join'>, LinkEffect>;
 
 export function initialLinksContext(input: LinksInput): LinksContext {
   return {

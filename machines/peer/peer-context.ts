@@ -2,7 +2,7 @@
 
 import type { AbortReason, HelloMessage } from '../../src/node/protocol/types.ts';
 import type { ToReports } from '../gossip-events.ts';
-import type { Step } from '../step.ts';
+import type { ChartStep } from '../step.ts';
 import type { LinkEnd, PeerToApplier, PeerToLinks, PeerToTree, PeerToWire } from './peer-events.ts';
 
 export interface PeerInput {
@@ -42,7 +42,7 @@ export type PeerEffect =
   | { readonly do: 'applier'; readonly event: PeerToApplier }
   | { readonly do: 'retire'; readonly code: number; readonly reason: string };
 
-export type PeerStep = Step<PeerContext, PeerEffect>;
+export type PeerStep = ChartStep<PeerContext, PeerEffect>;
 
 export function initialPeerContext(input: PeerInput): PeerContext {
   return {

@@ -18,7 +18,7 @@ import type {
   PublisherToSupervisor,
   RequestWithdraw,
 } from '../events.ts';
-import { changing, nothing, type Step, sending } from '../step.ts';
+import { type ChartStep, changing, nothing, sending } from '../step.ts';
 import {
   type Claimed,
   type PublisherContext,
@@ -27,7 +27,7 @@ import {
 } from './publisher-context.ts';
 import type { PublishRequest, PublishStored, TermPublish } from './publisher-events.ts';
 
-type PublisherStep = Step<PublisherContext, PublisherToSupervisor | PayloadVerified>;
+type PublisherStep = ChartStep<PublisherContext, PublisherToSupervisor | PayloadVerified>;
 type Requester = Pick<PublishRequest, 'requestId' | 'actor'>;
 
 export function enqueueFounding({ queue }: PublisherContext, found: Found): PublisherStep {

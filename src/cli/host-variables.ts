@@ -1,5 +1,5 @@
 /** `SEEDLING_HOST` and `SEEDLING_FINGERPRINT`, which stand in for `--host` and `--fingerprint`. */
-import type { Environment } from '../node/operator/index.ts';
+import type { Environment } from '../support/text/index.ts';
 import type { GlobalOptions } from './context.ts';
 
 // i[impl hosts.variables]

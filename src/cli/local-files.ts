@@ -1,7 +1,8 @@
 /** What the command line reads from this machine's files without connecting to a node. */
 
-import { defaultDataDirectory, type Environment, loadUserKey } from '../node/operator/index.ts';
+import { defaultDataDirectory, loadUserKey } from '../node/operator/index.ts';
 import { expandHome } from '../support/files/index.ts';
+import type { Environment } from '../support/text/index.ts';
 import type { CtlIo, GlobalOptions } from './context.ts';
 
 export function dataDirectoryOf({ env }: CtlIo, { dataDir }: GlobalOptions): string {

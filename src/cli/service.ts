@@ -1,6 +1,6 @@
 /** What the command line does with the node's service, and what `doctor` says of it. */
 import { spawnSync } from 'node:child_process';
-import { bad, type Finding, good } from './doctor/finding.ts';
+import { bad, type DoctorFinding, good } from './doctor/finding.ts';
 import { CtlError, exitCodes } from './exit.ts';
 
 const unit = 'seedlingd';
@@ -18,13 +18,13 @@ export function commandService(action: 'start' | 'stop'): void {
   throw new CtlError(exitCodes.refused, 'failed', message);
 }
 
-export function serviceFindings(): readonly Finding[] {
+export function serviceFindings(): readonly DoctorFinding[] {
   const state = systemctl('is-active', unit).said;
   if (state !== 'active' && state !== 'reloading') {
     const next = `read \`journalctl -u ${unit} -e\`, then run \`systemctl restart ${unit}\``;
     return [bad('service', `${unit} is ${state}`, next)];
   }
-  const findings: Finding[] = [];
+  const findings: DoctorFinding[] = [];
   if (!systemctl('is-enabled', unit).ok)
     findings.push(
       bad('service', `${unit} does not start with the machine`, `run \`systemctl enable ${unit}\``),
@@ -39,7 +39,7 @@ export function serviceFindings(): readonly Finding[] {
 }
 
 /** Adds the command to advice that only says to start or stop the node. */
-export function withServiceCommand(finding: Finding): Finding {
+export function withServiceCommand(finding: DoctorFinding): DoctorFinding {
   if (finding.node === undefined) return finding;
   return { ...finding, next: `${finding.next} (systemctl ${finding.node} ${unit})` };
 }

@@ -2,7 +2,7 @@
 import { EventEmitter, once } from 'node:events';
 import {
   connectOperator,
-  type EventLine,
+  type RawEventLine,
   readLocalOperatorKey,
   readNodeAddresses,
   readNodeFingerprint,
@@ -36,7 +36,7 @@ export async function watchEvents(dataDir: string, since: string, onApplied: (ap
   const greeted = new Set<string>();
   const events = new EventEmitter();
 
-  function read(event: EventLine): void {
+  function read(event: RawEventLine): void {
     const { type, id, seq, fp, params_changed: changed } = event;
     if (typeof id === 'string') lastId = id;
     if (type === 'grove.payload-applied' && typeof seq === 'number') {
@@ -78,7 +78,7 @@ export async function watchEvents(dataDir: string, since: string, onApplied: (ap
 }
 
 /** A node publishes by itself when it promotes or aborts a trial. */
-function authorOf({ actor, user }: EventLine): Applied['author'] {
+function authorOf({ actor, user }: RawEventLine): Applied['author'] {
   if (typeof actor !== 'object' || actor === null) return undefined;
   if ('kind' in actor && actor.kind === 'node') return 'node';
   return typeof user === 'string' && user.startsWith(demoPerson) ? 'demo' : 'user';

@@ -15,7 +15,7 @@ import { invitationLines, writeCtlScript } from './invitation.ts';
 import { createLiveWatch } from './live-watch.ts';
 import { killAllNodes } from './node-process.ts';
 import { deployOwnApp } from './own-app.ts';
-import { createReport, type Report } from './report.ts';
+import { createReport, type DemoReport } from './report.ts';
 import { checkConverged, failureJson, nodeCount, successJson } from './result.ts';
 import { Scenes } from './scenes.ts';
 import { tellStory } from './story.ts';
@@ -85,7 +85,7 @@ async function runDemo(options: DemoOptions): Promise<number> {
   }
 }
 
-function makeNodes(options: DemoOptions, { path }: DemoDirectory, report: Report, over: AbortController) {
+function makeNodes(options: DemoOptions, { path }: DemoDirectory, report: DemoReport, over: AbortController) {
   const live = createLiveWatch(nodeCount, report.seen);
   const make = (name: string) =>
     new DemoNode({

@@ -1,16 +1,16 @@
 /** The demo's output on the terminal: each step with its command and duration. */
 import { columnsOf, fitColumns } from '../support/text/index.ts';
 import type { DemoNode } from './demo-node.ts';
-import { type Member, type Spread, spreadOf } from './result.ts';
+import { type DemoMember, type MinMedianMax, spreadOf } from './result.ts';
 
 /** The number of nodes with the newest change, and the milliseconds until the last node had the change. */
-export interface Outcome {
+export interface ChangeReach {
   readonly seq: number;
   readonly reached: number;
   readonly ms: number;
 }
 
-export type Report = ReturnType<typeof createReport>;
+export type DemoReport = ReturnType<typeof createReport>;
 
 interface ReportOptions {
   readonly write: (text: string) => void;
@@ -47,7 +47,7 @@ export function createReport({ write, colours, columns }: ReportOptions) {
       line();
       line(sentence);
     },
-    command: ({ name }: DemoNode, words: readonly string[], { seq, reached, ms }: Outcome) => {
+    command: ({ name }: DemoNode, words: readonly string[], { seq, reached, ms }: ChangeReach) => {
       const typed = `  ${dim(`${name}$`)} ${strong(commandLine(words))}`;
       const nodes = reached === 1 ? '1 node ' : `${reached} nodes`;
       const outcome = `${dim(`version ${String(seq).padEnd(3)}`)} ${good(`${nodes}  ${milliseconds(ms)}`)}`;
@@ -73,7 +73,7 @@ export function createReport({ write, colours, columns }: ReportOptions) {
         latencies.length === 1 ? '1 more change' : `${latencies.length} more changes, one after the other`;
       line(`${changes}: ${good(spreadText(spread))}.`);
     },
-    agreed: (members: readonly Member[]) => {
+    agreed: (members: readonly DemoMember[]) => {
       line();
       for (const { name, seq, params } of members) {
         const held = Object.entries(params).map(([param, value]) => `${param} = ${value}`);
@@ -98,7 +98,7 @@ export function createReport({ write, colours, columns }: ReportOptions) {
   };
 }
 
-function spreadText({ min, p50, max }: Spread): string {
+function spreadText({ min, p50, max }: MinMedianMax): string {
   const [fastest, median, slowest] = [min, p50, max].map((value) => milliseconds(value).trim());
   return `fastest ${fastest}, median ${median}, slowest ${slowest}`;
 }

@@ -4,13 +4,13 @@ import type { AnswerOf } from '../daemon/methods/index.ts';
 import { DemoError } from './demo-error.ts';
 import type { DemoNode } from './demo-node.ts';
 
-export type Member = Readonly<Awaited<ReturnType<typeof readMember>>>;
+export type DemoMember = Readonly<Awaited<ReturnType<typeof readMember>>>;
 
 export interface StoryResult {
   readonly publishes: number;
   /** Milliseconds from each timed change's command to the last node that applied it. */
   readonly latencies: readonly number[];
-  readonly members: readonly Member[];
+  readonly members: readonly DemoMember[];
   /** How the trial of a bad change ended. */
   readonly trial: { readonly state: string; readonly reason: string };
   /** Absent on a machine that cannot run one. */
@@ -54,14 +54,14 @@ export function checkConverged({ members }: StoryResult): void {
   throw new DemoError(`the nodes do not hold the same version: ${held.join(', ')}`);
 }
 
-export interface Spread {
+export interface MinMedianMax {
   readonly min: number;
   readonly p50: number;
   readonly max: number;
 }
 
 /** Null without any. */
-export function spreadOf(values: readonly number[]): Spread | null {
+export function spreadOf(values: readonly number[]): MinMedianMax | null {
   const sorted = values.toSorted((left, right) => left - right);
   const [min, max] = [sorted.at(0), sorted.at(-1)];
   const p50 = sorted.at(Math.ceil(sorted.length / 2) - 1);

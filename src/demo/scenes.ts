@@ -11,7 +11,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { exitCodes } from '../cli/index.ts';
 import { DemoError } from './demo-error.ts';
 import type { Cast } from './demo-node.ts';
-import { commandLine, type Report } from './report.ts';
+import { commandLine, type DemoReport } from './report.ts';
 
 const param = 'firmware';
 /** Time to look at the page after a step. */
@@ -19,12 +19,12 @@ const pauseMs = 6_000;
 
 export class Scenes {
   readonly #cast: Cast;
-  readonly #report: Report;
+  readonly #report: DemoReport;
   readonly #signal: AbortSignal;
   readonly #stopping = new AbortController();
   #minor = 0;
 
-  constructor(cast: Cast, report: Report, signal: AbortSignal) {
+  constructor(cast: Cast, report: DemoReport, signal: AbortSignal) {
     this.#cast = cast;
     this.#report = report;
     this.#signal = signal;

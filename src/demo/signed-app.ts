@@ -11,14 +11,14 @@ import { packageRoot } from '../node/operator/index.ts';
 import { isCode } from '../support/files/index.ts';
 import { DemoError, Interrupted } from './demo-error.ts';
 import type { Cast, DemoNode } from './demo-node.ts';
-import type { Report } from './report.ts';
+import type { DemoReport } from './report.ts';
 import type { SignedAppResult } from './result.ts';
 
 const app = 'banner';
 const picture = join(packageRoot(), 'docs/images/gossip-dark.png');
 
 /** Undefined, after a sentence that says why, on a machine that cannot sign or trust a key. */
-export async function runSignedApp(cast: Cast, report: Report): Promise<SignedAppResult | undefined> {
+export async function runSignedApp(cast: Cast, report: DemoReport): Promise<SignedAppResult | undefined> {
   const { leader, second, third } = cast;
   const nodes = [leader, second, third];
   const { laptop } = laptopOf(cast);
@@ -53,7 +53,7 @@ export function laptopOf({ leader }: Cast): { readonly laptop: string; readonly 
   return { laptop, key: join(laptop, 'key') };
 }
 
-async function showPoster({ leader, second, third }: Cast, report: Report): Promise<void> {
+async function showPoster({ leader, second, third }: Cast, report: DemoReport): Promise<void> {
   report.why('A signed app can carry files. The members have fetched a picture through the grove.');
   for (const node of [second, third]) {
     if (!readFileSync(posterOf(node)).equals(readFileSync(picture)))

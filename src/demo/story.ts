@@ -8,7 +8,7 @@ import { exitCodes } from '../cli/index.ts';
 import type { ResultOf } from '../daemon/methods/index.ts';
 import { DemoError } from './demo-error.ts';
 import type { Cast, DemoNode } from './demo-node.ts';
-import { commandLine, type Report } from './report.ts';
+import { commandLine, type DemoReport } from './report.ts';
 import { readMember, type StoryResult } from './result.ts';
 import { runSignedApp } from './signed-app.ts';
 
@@ -17,7 +17,7 @@ type Invited = ResultOf<'/grove/invite'>;
 type Tried = { readonly trial_status: NonNullable<ResultOf<'/grove/trial'>['trial']> };
 
 /** Throws `DemoError` when a step fails or takes too long. */
-export async function tellStory(cast: Cast, report: Report, publishes: number): Promise<StoryResult> {
+export async function tellStory(cast: Cast, report: DemoReport, publishes: number): Promise<StoryResult> {
   const nodes = [cast.leader, cast.second, cast.third];
   await Promise.all(nodes.map((node) => node.start()));
   report.cast(nodes);
@@ -31,7 +31,7 @@ export async function tellStory(cast: Cast, report: Report, publishes: number): 
   return { publishes, latencies, members, trial, signedApp };
 }
 
-async function gather({ leader, second, third }: Cast, report: Report): Promise<void> {
+async function gather({ leader, second, third }: Cast, report: DemoReport): Promise<void> {
   report.why('The first node founds a grove and leads it: members accept only versions that it has signed.');
   await step(report, leader, ['init', '--label', leader.name], [leader]);
 
@@ -53,7 +53,7 @@ async function gather({ leader, second, third }: Cast, report: Report): Promise<
 }
 
 /** Resolves with the milliseconds each of the timed changes took. */
-async function change(cast: Cast, report: Report, publishes: number): Promise<readonly number[]> {
+async function change(cast: Cast, report: DemoReport, publishes: number): Promise<readonly number[]> {
   const { leader, second, third } = cast;
   const all = [leader, second, third];
   report.why('The leader publishes a change, and every node verifies the signature and stores it.');
@@ -75,7 +75,7 @@ async function change(cast: Cast, report: Report, publishes: number): Promise<re
 const signScript = 'echo "$REASON: ${OLD_VALUE:-nothing} -> $NEW_VALUE" >> "$0"; [ ${#NEW_VALUE} -le 20 ]';
 
 /** On each member an app follows the param. */
-async function follow({ leader, second, third }: Cast, report: Report): Promise<void> {
+async function follow({ leader, second, third }: Cast, report: DemoReport): Promise<void> {
   report.why('Each member gets an app with `follow: {text: greeting}`: it runs now and after every change.');
   const { seq } = await readMember(leader);
   for (const node of [second, third]) {
@@ -103,7 +103,10 @@ async function follow({ leader, second, third }: Cast, report: Report): Promise<
 }
 
 /** The second node's app fails with a tried value and undoes it. The third node's app never runs with it. */
-async function tryABadChange({ leader, second, third }: Cast, report: Report): Promise<StoryResult['trial']> {
+async function tryABadChange(
+  { leader, second, third }: Cast,
+  report: DemoReport,
+): Promise<StoryResult['trial']> {
   report.why(
     `A change can be tried first. This text is too long for the sign, and only ${second.name} gets it.`,
   );
@@ -132,7 +135,7 @@ async function tryABadChange({ leader, second, third }: Cast, report: Report): P
 }
 
 /** The third node misses a change and gets it from the second, while the only node that can sign is off. */
-async function missAChange({ leader, second, third }: Cast, report: Report): Promise<void> {
+async function missAChange({ leader, second, third }: Cast, report: DemoReport): Promise<void> {
   report.why(`${third.name} is switched off and misses a change. Then the leader is switched off too.`);
   await third.stop();
   const missed = await step(report, leader, setGreeting('mōrena'), [leader, second]);
@@ -160,7 +163,7 @@ function setGreeting(value: string): readonly string[] {
 
 /** Runs one command, shows it, and resolves with the answer once `reached` have the result. */
 async function step<Answer extends Changed>(
-  report: Report,
+  report: DemoReport,
   node: DemoNode,
   words: readonly string[],
   reached: readonly DemoNode[],

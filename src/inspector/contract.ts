@@ -68,7 +68,7 @@ export interface About {
  * POST /api/request calls one method of the operator interface. The actor is always the session; an `actor`
  * in the request is ignored. Changes of the grove accept `expect_seq`, which the page always sends.
  */
-export interface OperatorRequest {
+export interface PageRequest {
   readonly method: string;
   readonly params?: { readonly [name: string]: Json };
 }
@@ -108,7 +108,7 @@ export type FeedRequest =
   /** Whose contexts to send, by `ActorRecord.id`; replaces the earlier list. Needs channel `machines`. */
   | { readonly type: 'watch'; readonly actors: readonly string[] }
   /** Asks for the answer of a method that reads, or of a `PageQuery`, and for its changes until `forget`. */
-  | ({ readonly type: 'query'; readonly id: number } & OperatorRequest)
+  | ({ readonly type: 'query'; readonly id: number } & PageRequest)
   | { readonly type: 'forget'; readonly id: number }
   /** Has all queries read again now. The `round` that follows carries `id`. */
   | { readonly type: 'refresh'; readonly id: number };
@@ -165,7 +165,7 @@ export type FeedFrame =
   /** Of the watched actors, those that changed since the last such frame. */
   | { readonly type: 'contexts'; readonly now: number; readonly actors: readonly ActorContext[] }
   /** The first frame of `convergence`, with the publishes recorded while any page was open, newest last. */
-  | { readonly type: 'convergence'; readonly now: number; readonly publishes: readonly Publish[] }
+  | { readonly type: 'convergence'; readonly now: number; readonly publishes: readonly VersionSpread[] }
   /** Additions to what `convergence` said. */
   | { readonly type: 'reached'; readonly now: number; readonly marks: readonly ReachedMark[] }
   /** The first answer to a query, or its difference from the previous one. */
@@ -344,13 +344,13 @@ export type Gossip = TreeGossip | ReportsGossip;
 export const gossipRowsMax = 9;
 
 /** The link with one peer, or without a fingerprint the links with `count` peers that are alike. */
-export type PeerRow<Kind> = Kind & { readonly fingerprint: string | null; readonly count: number };
+export type PeerLinksRow<Kind> = Kind & { readonly fingerprint: string | null; readonly count: number };
 
 /**
  * One direction of a link: its receiver chooses the mode. `newest` is what this node did with the newest
  * version there.
  */
-type TreeRow = PeerRow<{
+type TreeRow = PeerLinksRow<{
   readonly mode: 'eager' | 'lazy';
   readonly newest: TreeView['links'][number]['newest'];
 }>;
@@ -364,9 +364,9 @@ export interface TreeGossip extends Omit<TreeView, 'links'> {
 export interface ReportsGossip extends Omit<RouteView, 'links'> {
   readonly actor: 'reports';
   /** The peers that hand their own reports to this node. */
-  readonly inbound: readonly PeerRow<object>[];
+  readonly inbound: readonly PeerLinksRow<object>[];
   /** On a member, all other peers. */
-  readonly outbound: readonly PeerRow<{ readonly isNextHop: boolean; readonly isSilent: boolean }>[];
+  readonly outbound: readonly PeerLinksRow<{ readonly isNextHop: boolean; readonly isSilent: boolean }>[];
 }
 
 export interface ArmedDelay {
@@ -379,7 +379,7 @@ export interface ArmedDelay {
 }
 
 /** One version of the grove as this node saw it spread. */
-export interface Publish {
+export interface VersionSpread {
   readonly seq: number;
   /**
    * When this node applied the version, in ms since the epoch. Null while only peers have applied the

@@ -2,9 +2,11 @@
  * Reads the text that `grove apply` is given. Its content tells the form: a params file with levels, a .env
  * file, or a flat map.
  */
+
 import { isMap } from 'yaml';
 import { capacityBytesMax, capacityOf, paramNameOf, paramsMax } from '../node/protocol/index.ts';
 import type { Payload, Result } from '../node/protocol/types.ts';
+import type { Environment } from '../support/text/index.ts';
 import {
   withLineFeeds,
   withoutByteOrderMark,
@@ -14,7 +16,7 @@ import {
 import { type FileProblem, YamlFile } from '../support/text/yaml/index.ts';
 import { holdsSecret } from './choose-secrets.ts';
 import { inventoryProblem } from './inventories.ts';
-import { type Environment, isEnvFile, readEnvFile } from './read-env-file.ts';
+import { isEnvFile, readEnvFile } from './read-env-file.ts';
 import { flatSettings, readFlatMap } from './read-flat.ts';
 import { hasLevels, readLevelsOfFile } from './read-levels.ts';
 import { withTable } from './read-table.ts';

@@ -1,7 +1,8 @@
 /** Runs `seedling-ctl page` in this process until the test ends. */
+
 import { onTestFinished } from 'vitest';
 import { runCtl } from '../../src/cli/index.ts';
-import type { Environment } from '../../src/node/operator/index.ts';
+import type { Environment } from '../../src/support/text/index.ts';
 
 /** Rejects with the exit code and the message when the command ends before it has printed an address. */
 export async function servePage(argv: readonly string[], env: Environment = {}) {

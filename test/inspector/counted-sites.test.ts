@@ -1,6 +1,6 @@
 /** The texts by which the view Apps and `apps fleet` count an app's sites. */
 import { expect, it } from 'vitest';
-import type { FollowedValue, FollowedValues } from '../../src/deploy/operate/contract/fleet-results.ts';
+import type { FollowedValue, FollowedValueList } from '../../src/deploy/operate/contract/fleet-results.ts';
 import { RunningWords } from '../../src/deploy/operate/words/running-words.ts';
 
 const shared = (name: string, value: number): FollowedValue => ({
@@ -10,7 +10,7 @@ const shared = (name: string, value: number): FollowedValue => ({
 });
 const own = (name: string, value: number): FollowedValue => ({ ...shared(name, value), source: 'own' });
 
-function count(sites: number, valuesOf: (site: number) => FollowedValues) {
+function count(sites: number, valuesOf: (site: number) => FollowedValueList) {
   const fleet = Array.from({ length: sites }, (_, site) => valuesOf(site));
   const words = new RunningWords(fleet);
   const texts = fleet.map((values) => words.counted(values, { state: 'healthy', seq: 1 }));

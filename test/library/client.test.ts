@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import * as z from 'zod';
 import { dialOf } from '../../src/cli/library/dial-target.ts';
 import { connect } from '../../src/cli/library/index.ts';
-import { type Host, LeaderSearch } from '../../src/cli/library/leader-search.ts';
+import { type ClientHost, LeaderSearch } from '../../src/cli/library/leader-search.ts';
 import { SharedLine } from '../../src/cli/library/shared-line.ts';
 import { methods } from '../../src/daemon/methods/index.ts';
 import { readTrial } from '../../src/deploy/operate/changes/trial-steps.ts';
@@ -138,7 +138,7 @@ it('finds the new leader behind a member that names the silent former one, and a
       if (!leaders.has(fingerprint)) throw new OperatorError('unreachable', 'no answer');
       return { ok: true, value: { leader: { fingerprint: leaders.get(fingerprint) } } };
     };
-    return { fingerprint, line: { request } } as unknown as Host;
+    return { fingerprint, line: { request } } as unknown as ClientHost;
   };
   const search = new LeaderSearch([hostOf('cut-off'), hostOf('standby'), hostOf('former')]);
   expect(await search.find()).toMatchObject({ host: { fingerprint: 'cut-off' }, leader: 'former' });

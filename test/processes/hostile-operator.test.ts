@@ -13,7 +13,7 @@ import {
   packageVersion,
   readLocalOperatorKey,
 } from '../../src/node/operator/index.ts';
-import type { Entry } from '../../src/node/operator/method.ts';
+import type { MethodEntry } from '../../src/node/operator/method.ts';
 import type { Json } from '../../src/node/protocol/index.ts';
 import type { Connection, Endpoint, Stream } from '../../src/node/transport/index.ts';
 import { longRun } from '../long-run.ts';
@@ -146,7 +146,7 @@ describe('a method', () => {
    * The parameters of a method in the contract, and valid values for the required ones. No test sends these
    * alone.
    */
-  function paramsOf(entry: Entry): { readonly fields: [string, z.ZodType][]; readonly valid: Params } {
+  function paramsOf(entry: MethodEntry): { readonly fields: [string, z.ZodType][]; readonly valid: Params } {
     const schema = entry.params();
     // An app's definition is no plain object: it has a parser and tests of its own.
     if (!(schema instanceof z.ZodObject)) return { fields: [], valid: {} };

@@ -2,14 +2,14 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect, it, onTestFinished } from 'vitest';
-import type { FeedFrame, Publish } from '../../src/inspector/contract.ts';
+import type { FeedFrame, VersionSpread } from '../../src/inspector/contract.ts';
 import { type Feed, openFeed, pageOf, signIn } from '../inspector/http.ts';
 import { createPlace, type Daemon } from './support.ts';
 
 const inspected = { argv: ['--inspect', '127.0.0.1:0'] };
 const portOf = (address = '') => Number(address.split(':').at(-1));
 
-async function publishesOf({ dataDir }: Daemon): Promise<readonly Publish[]> {
+async function publishesOf({ dataDir }: Daemon): Promise<readonly VersionSpread[]> {
   const page = pageOf(dataDir);
   const feed: Feed<FeedFrame> = await openFeed(page, { ...(await signIn(page)), origin: page.origin });
   feed.say({ type: 'subscribe', channel: 'convergence' });
@@ -59,7 +59,7 @@ it("shows a hub's delay with its line's latency, and none for a site whose repor
   await leader.ask('set', 'greeting', 'second', '--wait', '--all');
   expect(await leader.ask('members', 'site')).toMatchObject({ heard_through: 'hub' });
 
-  const { at, reached } = (await publishesOf(leader)).at(-1) as Publish;
+  const { at, reached } = (await publishesOf(leader)).at(-1) as VersionSpread;
   expect(reached.map(({ fingerprint }) => fingerprint)).toEqual([hub.fingerprint]);
   // Timers may fire a millisecond early.
   expect((reached[0]?.at ?? 0) - (at ?? Infinity)).toBeGreaterThan(2 * latencyMs - 10);

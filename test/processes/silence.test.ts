@@ -7,7 +7,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { describe, type ExpectStatic, it as plain, type TestContext } from 'vitest';
 import type { Rollout } from '../../src/deploy/operate/contract/rollout-results.ts';
-import type { EventLine } from '../../src/node/operator/index.ts';
+import type { RawEventLine } from '../../src/node/operator/index.ts';
 import { isLongRun, variations } from '../long-run.ts';
 import { type Cable, canSeparate, layCable, type Machine } from './namespaces.ts';
 import { type Child, createPlace, ctlProgram, type Daemon, type Place, startChild } from './support.ts';
@@ -189,7 +189,7 @@ async function followEvents(
 /** The versions after the one that founded the grove. */
 const seqsIn = (lines: readonly string[]) =>
   lines
-    .map((line) => JSON.parse(line) as EventLine)
+    .map((line) => JSON.parse(line) as RawEventLine)
     .flatMap(({ type, seq }) => (type === 'grove.payload-applied' && seq !== 1 ? [seq] : []));
 
 it.concurrent('events --follow prints every event once, over a stop and a crash of the node', async ({

@@ -3,7 +3,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { type Played, play } from '../../src/simulation/plan/index.ts';
 import { mermaidOf } from '../../src/simulation/report/mermaid.ts';
 import { growthPlot, spreadPlot } from '../../src/simulation/report/plots.ts';
-import { type RunResult, resultOf } from '../../src/simulation/report/result.ts';
+import { resultOf, type ScenarioResult } from '../../src/simulation/report/result.ts';
 import { watchStates } from '../../src/simulation/report/state-watch.ts';
 import { plotSvg } from '../../src/simulation/report/svg.ts';
 import { growthText, runText } from '../../src/simulation/report/text.ts';
@@ -24,7 +24,7 @@ const played: Played = play({
   },
 });
 afterAll(() => played.world.close());
-const result: RunResult = resultOf(played, { scenario: null, wallMs: 1_234, rssBytes: 2 ** 20 });
+const result: ScenarioResult = resultOf(played, { scenario: null, wallMs: 1_234, rssBytes: 2 ** 20 });
 
 describe('the result of a run', () => {
   it('does not count a node that was down at a publish, and caught up later', () => {

@@ -1,7 +1,7 @@
 /** Reads the files and variables that a params file names, on the machine of the command line. */
 import { dirname, resolve } from 'node:path';
 import { capacityBytesMax, paramValueBytesMax, type Result } from '../../node/protocol/index.ts';
-import type { ValueSource } from '../../settings/index.ts';
+import type { ExternalValue } from '../../settings/index.ts';
 import { expandHome, readTextFile } from '../../support/files/index.ts';
 import type { CtlIo } from '../context.ts';
 import { binaryRemedy } from '../read-input.ts';
@@ -12,7 +12,7 @@ const fileBytesMax = 4 * paramValueBytesMax + 2;
 /**
  * Paths are relative to the folder of `settingsPath`; for `-`, standard input, that is the working directory.
  */
-export function readSource(io: CtlIo, settingsPath: string, source: ValueSource): Result<string, string> {
+export function readSource(io: CtlIo, settingsPath: string, source: ExternalValue): Result<string, string> {
   if ('env' in source) {
     const value = io.env[source.env];
     return typeof value === 'string'

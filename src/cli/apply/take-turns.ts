@@ -5,7 +5,7 @@
 import type { TrialAnswer } from '../answer-types.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
-import { type PublishOptions, waveIn } from '../publish-options.ts';
+import { type PublishCommandOptions, waveIn } from '../publish-options.ts';
 import { watchTrial } from '../rollouts/rollout-watch.ts';
 
 /** The most attempts of one `apply`. Each concurrent change or trial that comes first costs an attempt. */
@@ -14,7 +14,7 @@ const turnsMax = 16;
 /** `attempt` reads the version in force, plans the file against it, and sends the request. */
 export async function inTurn<Result>(
   context: CommandContext,
-  options: () => PublishOptions,
+  options: () => PublishCommandOptions,
   attempt: () => Promise<Result>,
 ): Promise<Result> {
   const seenWaiting = new Set<number>();
@@ -34,7 +34,7 @@ export async function inTurn<Result>(
  */
 async function awaitTurn(
   context: CommandContext,
-  options: () => PublishOptions,
+  options: () => PublishCommandOptions,
   refusal: CtlError,
   seenWaiting: Set<number>,
 ): Promise<void> {
@@ -76,7 +76,7 @@ function notPublished({ id }: TrialAnswer, waiting: CtlError): CtlError {
 export async function promoteWhenPassed(
   context: CommandContext,
   id: number,
-  options: () => PublishOptions,
+  options: () => PublishCommandOptions,
 ): Promise<void> {
   const { request } = context;
   const { promote, wait, then: waves = [] } = options();

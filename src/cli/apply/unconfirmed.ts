@@ -12,7 +12,7 @@ import type { PlannedRequest } from '../../settings/index.ts';
 import type { PublishedAnswer } from '../answer-types.ts';
 import type { CommandContext } from '../context.ts';
 import { waitError, windowsLeftBy } from '../exit.ts';
-import type { PublishOptions } from '../publish-options.ts';
+import type { PublishCommandOptions } from '../publish-options.ts';
 import { askAbsent } from './absent-members.ts';
 
 type Answer = Pick<PublishedAnswer, 'left_out'> & { readonly changes: readonly unknown[] };
@@ -25,7 +25,7 @@ export async function awaitedValues(
   context: CommandContext,
   request: PlannedRequest,
   { changes, left_out = [] }: Answer,
-  { tryOn, wait, all }: PublishOptions,
+  { tryOn, wait, all }: PublishCommandOptions,
 ): Promise<readonly AskedValue[]> {
   const values = appliedValues(request, { left_out });
   if (changes.length > 0 || tryOn === undefined || wait !== true || all === true) return values;

@@ -18,11 +18,11 @@ import {
 } from '../../node/protocol/index.ts';
 import type { Member, Payload, SealedValue, Value } from '../../node/protocol/types.ts';
 import {
+  type ExternalValue,
   type ParsedSettings,
   type PlannedRequest,
   planSettings,
   type SettingsPlan,
-  type ValueSource,
 } from '../../settings/index.ts';
 import { readSource } from '../apply/read-source.ts';
 import type { CtlIo } from '../context.ts';
@@ -79,7 +79,7 @@ export function groveOfFile(
     params: [],
     secrets: [],
   };
-  const ofSecrets = new Set<ValueSource>(
+  const ofSecrets = new Set<ExternalValue>(
     [file, ...groups, ...members]
       .flatMap(({ set }) => set)
       .flatMap((param) =>

@@ -13,7 +13,7 @@ import type { CtlCommand, Run } from '../help.ts';
 import { count, safe, showTable } from '../output.ts';
 import { addWaitOptions, finishPublish } from '../rollouts/finish-publish.ts';
 import type { WaitOptions } from '../rollouts/rollout-watch.ts';
-import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
+import { addChangeOptions, type ChangeCommandOptions, changeParams } from './grove.ts';
 
 const range = `from ${formatCapacity(payloadBytesLeaderMax)} to ${formatCapacity(capacityBytesMax)}`;
 
@@ -28,7 +28,7 @@ export function addCapacityCommand(parent: CtlCommand, run: Run): void {
 
 async function capacity(
   context: CommandContext,
-  options: ChangeOptions & WaitOptions & { readonly max?: number },
+  options: ChangeCommandOptions & WaitOptions & { readonly max?: number },
 ): Promise<void> {
   if (options.max === undefined) return showRoom(context);
   const answer = await context.request('/grove/capacity/set', {

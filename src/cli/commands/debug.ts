@@ -4,7 +4,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { bundleEventsMax, bundleName, type EventLine, packBundle } from '../../node/operator/index.ts';
+import { bundleEventsMax, bundleName, packBundle, type RawEventLine } from '../../node/operator/index.ts';
 import type { Json } from '../../node/protocol/types.ts';
 import { expandHome } from '../../support/files/index.ts';
 import { type CommandContext, ifAnswered } from '../context.ts';
@@ -80,8 +80,8 @@ function writeNew(path: string, bytes: Uint8Array): void {
   }
 }
 
-async function recentEvents(context: CommandContext): Promise<readonly EventLine[]> {
-  const events: EventLine[] = [];
+async function recentEvents(context: CommandContext): Promise<readonly RawEventLine[]> {
+  const events: RawEventLine[] = [];
   const client = await context.client();
   const subscribed = await client.subscribe(
     '',

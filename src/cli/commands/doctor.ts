@@ -7,7 +7,7 @@ import { askRollout } from '../../deploy/operate/wait/await-change.ts';
 import { isService, OperatorError } from '../../node/operator/index.ts';
 import type { CommandContext } from '../context.ts';
 import { databaseFindings, directoryFindings } from '../doctor/directory-findings.ts';
-import { bad, type Finding } from '../doctor/finding.ts';
+import { bad, type DoctorFinding } from '../doctor/finding.ts';
 import { helperFindings, nameFindings, nodeFindings, pathFindings } from '../doctor/node-findings.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';
@@ -43,7 +43,7 @@ async function doctor(context: CommandContext): Promise<void> {
 }
 
 /** Without a running node there is one line, which says how to start it. */
-async function askNode(context: CommandContext): Promise<readonly Finding[]> {
+async function askNode(context: CommandContext): Promise<readonly DoctorFinding[]> {
   try {
     const status = await context.request('/server/status');
     const rollout = await askRollout(context);
@@ -61,7 +61,7 @@ async function askNode(context: CommandContext): Promise<readonly Finding[]> {
   }
 }
 
-function show(output: Output, { check, state, message, next }: Finding): void {
+function show(output: Output, { check, state, message, next }: DoctorFinding): void {
   const { style } = output;
   const mark = { good: style.good('✓'), advice: style.strong('•'), bad: style.bad('✗') }[state];
   output.line(`${mark} ${check.padEnd(nameWidth)} ${safeSentence(message)}`);

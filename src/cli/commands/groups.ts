@@ -7,7 +7,7 @@ import type { CtlCommand, Run } from '../help.ts';
 import { count, labelList, labelsOf, safe, shownAsJson } from '../output.ts';
 import { addWaitOptions, finishChange } from '../rollouts/finish-publish.ts';
 import type { WaitOptions } from '../rollouts/rollout-watch.ts';
-import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from './grove.ts';
+import { addChangeOptions, type ChangeCommandOptions, changeParams, memberHelp } from './grove.ts';
 
 export function addGroupCommands(grove: CtlCommand, run: Run): void {
   const group = grove.command('group').description('groups of members, which can have their own values');
@@ -85,7 +85,7 @@ async function change<Method extends `/grove/groups/${'add' | 'remove' | 'move' 
   method: Method,
   fields: RequestOf<Method>,
 ): Promise<void> {
-  const options = context.options as ChangeOptions & WaitOptions & { readonly dryRun?: true };
+  const options = context.options as ChangeCommandOptions & WaitOptions & { readonly dryRun?: true };
   const params = { ...(fields as object), dry_run: options.dryRun, ...changeParams(options) };
   const answer = await context.request<string>(method, params);
   await finishChange(context, answer as PublishedAnswer, options);

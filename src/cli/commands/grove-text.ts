@@ -1,8 +1,8 @@
 /** How a grove's state reads. Shared by `status` and `grove status`. */
 import type { GroveStatusAnswer } from '../answer-types.ts';
-import { count, type Field, groupedMin, type Output, safeSentence } from '../output.ts';
+import { count, groupedMin, type Output, type OutputField, safeSentence } from '../output.ts';
 
-export function groveSummary(status: GroveStatusAnswer): readonly Field[] {
+export function groveSummary(status: GroveStatusAnswer): readonly OutputField[] {
   if (!status.is_member) {
     return [['grove', status.state === 'outside' ? 'none' : status.state]];
   }

@@ -12,7 +12,7 @@ import { isRefusal, refusedError, usageError } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { safe, short } from '../output.ts';
 import { readInput } from '../read-input.ts';
-import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
+import { addChangeOptions, type ChangeCommandOptions, changeParams } from './grove.ts';
 
 export interface RecoveryOption {
   readonly recoveryKey?: string;
@@ -83,7 +83,7 @@ async function fingerprintOf(request: CommandContext['request'], member: string)
 async function createRecoveryKey(
   context: CommandContext,
   file: string,
-  options: ChangeOptions,
+  options: ChangeCommandOptions,
 ): Promise<void> {
   const { request, output, io } = context;
   const path = expandHome(file, io.env);

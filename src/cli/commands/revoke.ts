@@ -2,7 +2,7 @@
 import type { CommandContext } from '../context.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { count, labelList, labelsOf, named, safe, showNotes, shownAsJson } from '../output.ts';
-import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from './grove.ts';
+import { addChangeOptions, type ChangeCommandOptions, changeParams, memberHelp } from './grove.ts';
 import { type RecoveryOption, recoveryFor } from './recovery-key.ts';
 
 export function addRevokeCommand(grove: CtlCommand, run: Run): void {
@@ -26,7 +26,7 @@ export function addRevokeCommand(grove: CtlCommand, run: Run): void {
 async function revokeMember(
   context: CommandContext,
   [member = '', ...others]: readonly string[],
-  options: ChangeOptions & RecoveryOption & { readonly destroyed?: true; readonly keepToken?: true },
+  options: ChangeCommandOptions & RecoveryOption & { readonly destroyed?: true; readonly keepToken?: true },
 ): Promise<void> {
   const { request, output } = context;
   const recovery = await recoveryFor(context, options, null);

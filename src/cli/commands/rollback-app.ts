@@ -12,13 +12,13 @@ import type { CommandContext } from '../context.ts';
 import { CtlError, usageError } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { type Output, safeSentence, showNotes } from '../output.ts';
-import { addPublishOptions, type PublishOptions } from '../publish-options.ts';
+import { addPublishOptions, type PublishCommandOptions } from '../publish-options.ts';
 import { goBack } from '../releases/going-back.ts';
 import { withReleaseOutcome } from '../releases/release-outcome.ts';
 import { finishChange } from '../rollouts/finish-publish.ts';
 import { levelOption } from './params.ts';
 
-interface RollbackOptions extends PublishOptions {
+interface RollbackOptions extends PublishCommandOptions {
   readonly to?: number | string;
   readonly on?: string;
   readonly onAll?: true;

@@ -2,7 +2,7 @@
 import type { CommandContext } from '../context.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { safe, short, showNotes, shownAsJson, showTable } from '../output.ts';
-import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from './grove.ts';
+import { addChangeOptions, type ChangeCommandOptions, changeParams, memberHelp } from './grove.ts';
 import { type RecoveryOption, recoveryFor, tellUnheard } from './recovery-key.ts';
 
 export function addNextLeaderCommands(grove: CtlCommand, run: Run): void {
@@ -39,7 +39,11 @@ function addStandbyCommands(grove: CtlCommand, run: Run): void {
     .action(run(listStandbys));
 }
 
-async function addStandby(context: CommandContext, member: string, options: ChangeOptions): Promise<void> {
+async function addStandby(
+  context: CommandContext,
+  member: string,
+  options: ChangeCommandOptions,
+): Promise<void> {
   const { request, output } = context;
   const answer = await request('/grove/standby/add', { member, ...changeParams(options) });
   if (shownAsJson(output, answer)) return;
@@ -48,7 +52,11 @@ async function addStandby(context: CommandContext, member: string, options: Chan
   showNotes(output, answer.notes ?? []);
 }
 
-async function removeStandby(context: CommandContext, member: string, options: ChangeOptions): Promise<void> {
+async function removeStandby(
+  context: CommandContext,
+  member: string,
+  options: ChangeCommandOptions,
+): Promise<void> {
   const { request, output } = context;
   const answer = await request('/grove/standby/remove', { member, ...changeParams(options) });
   if (shownAsJson(output, answer)) return;
@@ -57,7 +65,7 @@ async function removeStandby(context: CommandContext, member: string, options: C
   await tellUnheard(context, 'if the former standby took over among them meanwhile, its versions are lost');
 }
 
-async function noStandby({ request, output }: CommandContext, options: ChangeOptions): Promise<void> {
+async function noStandby({ request, output }: CommandContext, options: ChangeCommandOptions): Promise<void> {
   const answer = await request('/grove/standby/none', changeParams(options));
   output.result(answer);
   showNotes(output, answer.notes ?? []);
@@ -89,7 +97,7 @@ async function listStandbys({ request, output }: CommandContext): Promise<void> 
 async function handOverTo(
   context: CommandContext,
   member: string,
-  options: ChangeOptions & RecoveryOption,
+  options: ChangeCommandOptions & RecoveryOption,
 ): Promise<void> {
   const { request, output } = context;
   const recovery = await recoveryFor(context, options, member);

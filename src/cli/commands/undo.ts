@@ -11,7 +11,7 @@ import { inTense, levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { type CtlCommand, collectOption, type Run } from '../help.ts';
 import { count, type Output, safe, showNotes, shownAsJson, showWarnings } from '../output.ts';
-import { addPublishOptions, type PublishOptions } from '../publish-options.ts';
+import { addPublishOptions, type PublishCommandOptions } from '../publish-options.ts';
 import { goBack } from '../releases/going-back.ts';
 import { finishChange, finishShown } from '../rollouts/finish-publish.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
@@ -32,7 +32,7 @@ function advisingRollback<Version>(parse: (text: string) => Version): (text: str
 async function undoVersion(
   context: CommandContext,
   seq: number | undefined,
-  options: PublishOptions,
+  options: PublishCommandOptions,
 ): Promise<void> {
   const answer = await goBack(context, options, (publishing) =>
     context.request('/grove/undo', { seq, ...publishing }),
@@ -87,7 +87,7 @@ export function addUndoCommands(grove: CtlCommand, run: Run): void {
     .action(run(dismiss));
 }
 
-interface RevertOptions extends PublishOptions {
+interface RevertOptions extends PublishCommandOptions {
   readonly on?: string[];
   readonly onAll?: true;
   readonly groups?: true;

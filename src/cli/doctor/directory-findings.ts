@@ -5,7 +5,7 @@
 import { constants, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { diskOf, isGroupVolume, isLink, orElse, pidFileName } from '../../support/files/index.ts';
-import { accessFailure, bad, type Finding, good } from './finding.ts';
+import { accessFailure, bad, type DoctorFinding, good } from './finding.ts';
 
 /** As "What a node needs" in docs/install.md says. */
 const freeBytesMin = 200 * 1_048_576;
@@ -27,16 +27,16 @@ const privateFiles = [
 const otherFiles = ['oi.fingerprint', 'oi.address', 'lock.db', pidFileName];
 
 /** Empty without a directory that this user may read: the finding `node` then names the cause. */
-export function directoryFindings(directory: string): readonly Finding[] {
+export function directoryFindings(directory: string): readonly DoctorFinding[] {
   const owner = statOrNull(directory);
   if (owner?.isDirectory() !== true) return [];
   return [...diskFindings(directory), ...rightsFindings(directory, owner)];
 }
 
-function diskFindings(directory: string): readonly Finding[] {
+function diskFindings(directory: string): readonly DoctorFinding[] {
   const { freeBytes, hasRoomForFiles, network, memory } = diskOf(directory);
   const free = `${Math.floor(freeBytes / 1_048_576).toLocaleString('en')} MiB are free on the disk of ${directory}`;
-  const findings: Finding[] = [];
+  const findings: DoctorFinding[] = [];
   if (accessFailure(directory, constants.W_OK) === 'EROFS') {
     const message = `the file system of ${directory} is read-only, so a node stores nothing there`;
     findings.push(
@@ -61,7 +61,7 @@ function diskFindings(directory: string): readonly Finding[] {
   return findings;
 }
 
-function rightsFindings(directory: string, stats: Stats): readonly Finding[] {
+function rightsFindings(directory: string, stats: Stats): readonly DoctorFinding[] {
   const owner = userOfNode(directory, stats);
   const findings = directoryRights(directory, stats, owner);
   const files = [...privateFiles, ...otherFiles].flatMap((name) => {
@@ -105,7 +105,7 @@ function userOfNode(directory: string, stats: Stats): Stats {
   return isShared || (stats.uid === 0 && files.every(({ uid }) => uid !== 0)) ? ofUser : stats;
 }
 
-function directoryRights(directory: string, stats: Stats, owner: Stats): Finding[] {
+function directoryRights(directory: string, stats: Stats, owner: Stats): DoctorFinding[] {
   const open = `other users may write into ${directory}, and replace the node's keys`;
   // The group may be the node's only way in, and the next mount would open the directory to it again.
   if (isGroupVolume(stats) && (stats.mode & 0o700) === 0o700)
@@ -133,7 +133,7 @@ function statOrNull(path: string): Stats | null {
  * running node. Empty when all is whole, and for a user who cannot open the database: other findings name
  * that.
  */
-export async function databaseFindings(directory: string): Promise<readonly Finding[]> {
+export async function databaseFindings(directory: string): Promise<readonly DoctorFinding[]> {
   if (accessFailure(directory, constants.R_OK | constants.W_OK) !== null) return [];
   const { examineNode } = await import('../../backup/index.ts');
   const found = examineNode(directory);

@@ -2,7 +2,7 @@
 import { accessSync } from 'node:fs';
 import type { Action } from '../../node/protocol/index.ts';
 import { errorCode } from '../../support/files/index.ts';
-export interface Finding {
+export interface DoctorFinding {
   /** What was looked at: one word, stable for programs. */
   readonly check: string;
   /**
@@ -18,15 +18,25 @@ export interface Finding {
   readonly node?: 'stop' | 'restart';
 }
 
-export function good(check: string, message: string): Finding {
+export function good(check: string, message: string): DoctorFinding {
   return { check, state: 'good', message, next: null };
 }
 
-export function advice(check: string, message: string, next?: string, node?: Finding['node']): Finding {
+export function advice(
+  check: string,
+  message: string,
+  next?: string,
+  node?: DoctorFinding['node'],
+): DoctorFinding {
   return { ...bad(check, message, next, node), state: 'advice' };
 }
 
-export function bad(check: string, message: string, next?: string, node?: Finding['node']): Finding {
+export function bad(
+  check: string,
+  message: string,
+  next?: string,
+  node?: DoctorFinding['node'],
+): DoctorFinding {
   return { check, state: 'bad', message, next: next ?? null, ...(node && { node }) };
 }
 

@@ -9,7 +9,7 @@ import { errorCode, lookUpMsMax, lookUpName } from '../../support/files/index.ts
 import { spanText } from '../../support/text/index.ts';
 import type { RolloutAnswer } from '../answer-types.ts';
 import { count } from '../output.ts';
-import { accessFailure, advice, bad, type Finding, good } from './finding.ts';
+import { accessFailure, advice, bad, type DoctorFinding, good } from './finding.ts';
 
 export interface NodeAnswers {
   readonly status: AnswerOf<'/server/status'>;
@@ -22,7 +22,7 @@ export interface NodeAnswers {
 const clockSecondsMax = 60;
 const namesMax = 5;
 
-export function nodeFindings({ status, rollout, peers }: NodeAnswers): readonly Finding[] {
+export function nodeFindings({ status, rollout, peers }: NodeAnswers): readonly DoctorFinding[] {
   return [
     versionFinding(status),
     ...networkFindings(status),
@@ -40,7 +40,7 @@ export function nodeFindings({ status, rollout, peers }: NodeAnswers): readonly 
   ];
 }
 
-function versionFinding({ version, uptime_secs, hostname }: NodeAnswers['status']): Finding {
+function versionFinding({ version, uptime_secs, hostname }: NodeAnswers['status']): DoctorFinding {
   const installed = packageVersion();
   const answers = `the node on ${hostname} answers: Grove ${version}, up ${spanText(uptime_secs * 1_000, 'fine')}`;
   if (version === installed) return good('node', answers);
@@ -52,7 +52,7 @@ function versionFinding({ version, uptime_secs, hostname }: NodeAnswers['status'
   );
 }
 
-function networkFindings(status: NodeAnswers['status']): readonly Finding[] {
+function networkFindings(status: NodeAnswers['status']): readonly DoctorFinding[] {
   const { listen, carriers } = status;
   const at = `listens on ${listen.join(', ')}`;
   const ofAddresses = addressFindings(status);
@@ -74,7 +74,7 @@ function networkFindings(status: NodeAnswers['status']): readonly Finding[] {
 /**
  * A node behind NAT that has a link is in order. Without a link, the problem `no-links` names the ways out.
  */
-function addressFindings({ addresses, grove }: NodeAnswers['status']): readonly Finding[] {
+function addressFindings({ addresses, grove }: NodeAnswers['status']): readonly DoctorFinding[] {
   if (addresses.length === 0) return [];
   const list = addresses.join(', ');
   const wasDialled = grove.is_member ? grove.was_dialled : false;
@@ -87,21 +87,21 @@ function addressFindings({ addresses, grove }: NodeAnswers['status']): readonly 
   ];
 }
 
-function clockFindings({ leader_clock_ahead_secs: ahead }: NodeAnswers['status']): readonly Finding[] {
+function clockFindings({ leader_clock_ahead_secs: ahead }: NodeAnswers['status']): readonly DoctorFinding[] {
   if (ahead === null) return [];
   if (Math.abs(ahead) <= clockSecondsMax) return [good('clock', "agrees with the leader's")];
   const message = `the leader's clock is ${spanText(Math.abs(ahead) * 1_000, 'fine')} ${ahead > 0 ? 'ahead of' : 'behind'} this machine's`;
   return [bad('clock', message, 'set the wrong one of the two, and let a time server keep both')];
 }
 
-function rolloutFindings({ sentences }: NodeAnswers['rollout']): readonly Finding[] {
+function rolloutFindings({ sentences }: NodeAnswers['rollout']): readonly DoctorFinding[] {
   return sentences.map(({ text, next, actions = [], mood }) => {
     const state = mood === 'good' ? 'good' : mood === 'working' ? 'advice' : 'bad';
     return { check: 'grove', state, message: text, next, actions };
   });
 }
 
-function peerFindings(peers: NodeAnswers['peers']): readonly Finding[] {
+function peerFindings(peers: NodeAnswers['peers']): readonly DoctorFinding[] {
   if (peers.length === 0) return [];
   const linked = peers.filter(({ connected }) => connected);
   const away = peers.filter(({ connected }) => !connected);
@@ -120,7 +120,7 @@ function peerFindings(peers: NodeAnswers['peers']): readonly Finding[] {
  * for a node without a helper, for one that has the problem already, and for a user who may not open the
  * socket.
  */
-export async function helperFindings({ status }: NodeAnswers): Promise<readonly Finding[]> {
+export async function helperFindings({ status }: NodeAnswers): Promise<readonly DoctorFinding[]> {
   const { helper } = status;
   const { message, actions = [] } = problemOf('helper-silent', null);
   if (helper?.socket === undefined || helper.is_silent) return [];
@@ -138,7 +138,7 @@ const pathAdvice =
   'have the MTU of the tunnel or router corrected; until then keep net.ipv4.tcp_mtu_probing=1 on both machines, as the package sets it';
 
 /** Whether the path to a member drops long packets, as some tunnels and mobile networks do. */
-export async function pathFindings({ status, peers }: NodeAnswers): Promise<readonly Finding[]> {
+export async function pathFindings({ status, peers }: NodeAnswers): Promise<readonly DoctorFinding[]> {
   const noticed = status.narrow_paths ?? [];
   // A link over QUIC carries long packets.
   const isCutOff = !peers.some(({ connected }) => connected);
@@ -175,12 +175,12 @@ type LookUp = (name: string) => Promise<readonly string[]>;
 export async function nameFindings(
   addresses: readonly string[],
   lookUp: LookUp = systemLookUp,
-): Promise<readonly Finding[]> {
+): Promise<readonly DoctorFinding[]> {
   const names = new Set(addresses.flatMap((address) => parseNamedAddress(address)?.name ?? []));
   return await Promise.all([...names].map((name) => nameFinding(name, lookUp)));
 }
 
-async function nameFinding(name: string, lookUp: LookUp): Promise<Finding> {
+async function nameFinding(name: string, lookUp: LookUp): Promise<DoctorFinding> {
   try {
     const found = await lookUp(name);
     return good('names', `${name} is ${found.join(', ')}`);

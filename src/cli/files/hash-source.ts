@@ -37,7 +37,7 @@ export interface HashedSource {
   readonly crScripts: ReadonlySet<string>;
 }
 
-export interface Reading {
+export interface HashingCallbacks {
   onProgress(doneBytes: number, totalBytes: number): void;
   /**
    * Gets each reason why the source cannot be signed, with what to change. Reading continues if possible, to
@@ -60,7 +60,7 @@ const turnBlocksMax = 64;
 export async function hashSource(
   definitionPath: string,
   use: SourceUse,
-  reading: Reading,
+  reading: HashingCallbacks,
 ): Promise<HashedSource | null> {
   const { path, kind } = use;
   try {
@@ -115,7 +115,7 @@ function exclusionOf(definitionPath: string, { path, render }: SourceUse): (path
 }
 
 /** The files and links, as yet without blocks. An excluded directory is not entered. */
-function listFiles(root: string, isExcluded: (path: string) => boolean, { onRefusal }: Reading) {
+function listFiles(root: string, isExcluded: (path: string) => boolean, { onRefusal }: HashingCallbacks) {
   const files: SourceFile[] = [];
   const visit = (directory: string): void => {
     for (const entry of readdirSync(join(root, directory), { withFileTypes: true })) {
@@ -152,7 +152,7 @@ function listedFile(root: string, path: string): SourceFile {
   return { path, size: 0, isExecutable: false, blocks: [], link };
 }
 
-async function hashFiles(root: string, listed: Manifest, { onProgress, onRefusal }: Reading) {
+async function hashFiles(root: string, listed: Manifest, { onProgress, onRefusal }: HashingCallbacks) {
   const totalBytes = sourceBytes(listed);
   if (totalBytes > sourceBytesMax) throw new Error('it has more than 1 GiB: split it');
   // A key may lie across two blocks.

@@ -6,6 +6,7 @@
  * Nothing is locked or flushed, because a base is verified when it is read. Whatever goes wrong with the
  * cache costs only bytes, so its errors are not reported.
  */
+
 import { chmodSync, existsSync, lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -17,9 +18,9 @@ import {
   type ObjectRef,
   readManifest,
 } from '../../deploy/rules.ts';
-import type { Environment } from '../../node/operator/index.ts';
 import { isHex } from '../../node/protocol/index.ts';
 import { diskOf, hashOf, makeDirectory, orElse } from '../../support/files/index.ts';
+import type { Environment } from '../../support/text/index.ts';
 
 const cacheBytesMax = 2 ** 31;
 /** A node on the same disk needs the room more than the cache does. */

@@ -4,7 +4,7 @@
  */
 import { type ClosableOperatorClient, OperatorError } from '../../node/operator/index.ts';
 import type { Dial } from './dial-target.ts';
-import { type Found, type Host, type LeaderSearch, silenceMs } from './leader-search.ts';
+import { type ClientHost, type FoundHost, type LeaderSearch, silenceMs } from './leader-search.ts';
 
 /**
  * A mark is the ending that the client adds to the id of an event, to tell later from which host that id
@@ -25,10 +25,10 @@ export function eventsOfNode(dial: Dial): EventSource {
 }
 
 // i[impl client.events]
-export function eventsOfLeader(hosts: readonly Host[], search: LeaderSearch): EventSource {
-  let reading: { readonly host: Host; readonly client: ClosableOperatorClient } | null = null;
+export function eventsOfLeader(hosts: readonly ClientHost[], search: LeaderSearch): EventSource {
+  let reading: { readonly host: ClientHost; readonly client: ClosableOperatorClient } | null = null;
   let isLeaderFound = false;
-  const hear = (found: Found) => {
+  const hear = (found: FoundHost) => {
     isLeaderFound = leads(found);
     if (isLeaderFound && found.host !== reading?.host) reading?.client.close();
   };
@@ -59,11 +59,11 @@ export function eventsOfLeader(hosts: readonly Host[], search: LeaderSearch): Ev
   };
 }
 
-function leads({ host, leader }: Found): boolean {
+function leads({ host, leader }: FoundHost): boolean {
   return leader === host.fingerprint;
 }
 
-function markOf({ fingerprint }: Host): string {
+function markOf({ fingerprint }: ClientHost): string {
   return `-${fingerprint.slice(0, 8)}`;
 }
 

@@ -9,7 +9,7 @@ import { handOverMs } from '../../node/protocol/index.ts';
 import { plainFingerprint } from '../../support/text/index.ts';
 import { type ClientTarget, dialOf } from './dial-target.ts';
 import { type EventSource, eventsOfLeader, eventsOfNode } from './event-source.ts';
-import { type Host, LeaderSearch } from './leader-search.ts';
+import { type ClientHost, LeaderSearch } from './leader-search.ts';
 import { SharedLine } from './shared-line.ts';
 
 /** The nodes that may lead. Each must have authorised the key. */
@@ -18,7 +18,7 @@ export interface ClientHosts {
   readonly key?: ClientTarget['key'];
 }
 
-export interface Route extends Pick<SharedLine, 'connect' | 'request' | 'renew' | 'close'> {
+export interface ClientRoute extends Pick<SharedLine, 'connect' | 'request' | 'renew' | 'close'> {
   /** Each stream of events has a source of its own. */
   eventSource(): EventSource;
 }
@@ -47,7 +47,7 @@ const methodsOfOneMember: readonly string[] = [
   '/grove/recovery-key/forget',
 ] satisfies MethodName[];
 
-export function routeOf(target: ClientTarget | ClientHosts): Route {
+export function routeOf(target: ClientTarget | ClientHosts): ClientRoute {
   if (!('hosts' in Object(target))) {
     const dial = dialOf(target as ClientTarget);
     return Object.assign(new SharedLine(dial), { eventSource: () => eventsOfNode(dial) });
@@ -58,7 +58,7 @@ export function routeOf(target: ClientTarget | ClientHosts): Route {
 
   async function askLeader(...asked: Asked): Promise<Answer> {
     const [method, , , signal] = asked;
-    const ask = async (host: Host) => {
+    const ask = async (host: ClientHost) => {
       const answer = await host.line.request(...asked);
       search.noteAnswer(host);
       return answer;
@@ -122,11 +122,11 @@ function isAboutOneNode(method: string): boolean {
   return !isOfGrove || methodsOfOneMember.includes(method);
 }
 
-function hostsOf({ hosts, ...shared }: ClientHosts): readonly [Host, ...Host[]] {
+function hostsOf({ hosts, ...shared }: ClientHosts): readonly [ClientHost, ...ClientHost[]] {
   const isListed = (one: ClientHosts['hosts'][number]) => one?.host && one.fingerprint;
   if (!Array.isArray(hosts) || !hosts.every(isListed) || Object.keys(shared).some((name) => name !== 'key'))
     throw new TypeError('connect takes { hosts: [{ host, fingerprint }, …], key }');
-  const [first, ...others] = hosts.map((one): Host => {
+  const [first, ...others] = hosts.map((one): ClientHost => {
     const dial = dialOf({ ...shared, ...one });
     return { fingerprint: plainFingerprint(one.fingerprint), dial, line: new SharedLine(dial) };
   });

@@ -2,7 +2,7 @@
 
 import type { CommandContext } from '../context.ts';
 import { CtlError } from '../exit.ts';
-import { type PublishOptions, publishParams } from '../publish-options.ts';
+import { type PublishCommandOptions, publishParams } from '../publish-options.ts';
 
 type Publishing = Awaited<ReturnType<typeof publishParams>> & { readonly dry_run: true | undefined };
 
@@ -11,7 +11,7 @@ const fetchTriesMax = 180;
 
 export async function goBack<Answer>(
   context: CommandContext,
-  options: PublishOptions,
+  options: PublishCommandOptions,
   send: (publishing: Publishing) => Promise<Answer>,
 ): Promise<Answer> {
   const publishing = { ...(await publishParams(context, options)), dry_run: options.dryRun };

@@ -8,7 +8,7 @@ import type { ValueAnswer } from '../answer-types.ts';
 import type { CommandContext } from '../context.ts';
 import { refusedError } from '../exit.ts';
 
-export interface Target {
+export interface ReleaseTarget {
   readonly app: string;
   /** A group's name or a member's fingerprint; undefined for the grove. */
   readonly on: string | undefined;
@@ -24,7 +24,7 @@ export async function findTarget(
   app: string,
   place: string | undefined,
   listed: readonly ValueAnswer[],
-): Promise<Target> {
+): Promise<ReleaseTarget> {
   const [groups, members] = await Promise.all([request('/grove/groups'), request('/grove/members')]);
   const values = listed
     .filter(({ tried }) => !tried)

@@ -8,13 +8,13 @@ import type { CtlIo } from '../context.ts';
 import { jsonText } from '../output.ts';
 import type { RunResult } from './conversation.ts';
 import { type EndedOutput, writeWhole } from './run-output.ts';
-import type { Target } from './targets.ts';
+import type { RunTarget } from './targets.ts';
 
 const pieceBytes = 16_384;
 
 export async function printJson(
   io: CtlIo,
-  members: readonly (Target & EndedOutput & { readonly result: RunResult })[],
+  members: readonly (RunTarget & EndedOutput & { readonly result: RunResult })[],
 ): Promise<void> {
   const print = (text: string) => writeWhole(io, 'stdout', text);
   await print('{"members":[');

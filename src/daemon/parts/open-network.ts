@@ -16,13 +16,13 @@ import { readToken } from '../enrol-node.ts';
 import type { NodeOptions } from '../node-options.ts';
 import type { OpenParts } from '../open-parts.ts';
 import { listenUnset } from '../settings-table.ts';
-import type { Disk } from './open-disk.ts';
+import type { OpenedDisk } from './open-disk.ts';
 
 export type Network = Awaited<ReturnType<typeof openNetwork>>;
 
 export async function openNetwork(
   options: NodeOptions,
-  { store, identity, wasEverywhere }: Disk,
+  { store, identity, wasEverywhere }: OpenedDisk,
   log: NodeLog,
   opened: OpenParts,
 ) {

@@ -28,12 +28,12 @@ import type { OpenParts } from '../open-parts.ts';
 import { describeSettings } from '../settings-table.ts';
 import { systemClock, uptimeMs } from '../system-ports.ts';
 import type { Network } from './open-network.ts';
-import type { Running } from './start-system.ts';
+import type { RunningSystem } from './start-system.ts';
 
 interface OperatorParts {
   readonly store: DeployNodeStore;
   readonly network: Network;
-  readonly running: Running;
+  readonly running: RunningSystem;
   readonly served: DeployNode;
   readonly definitions: DefinitionsDirectory;
   readonly log: NodeLog;

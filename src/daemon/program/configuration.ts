@@ -7,14 +7,10 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command, CommanderError, Option } from 'commander';
 import * as z from 'zod';
-import {
-  defaultDataDirectory,
-  type Environment,
-  ownWords,
-  packageVersion,
-} from '../../node/operator/index.ts';
+import { defaultDataDirectory, ownWords, packageVersion } from '../../node/operator/index.ts';
 import { assert, errorText, type Json, printable } from '../../node/protocol/index.ts';
 import { expandHome, readTextFile, safePath } from '../../support/files/index.ts';
+import type { Environment } from '../../support/text/index.ts';
 import {
   columnsDefault,
   didYouMean,

@@ -1,5 +1,6 @@
 /** Runs local apps: their commands, rendered files, signals, restarts and secrets. */
 
+export type { Environment } from '../../support/text/index.ts';
 export * from './definitions/app-signers.ts';
 export { assignedDefinition, followedBy, windowOfApp } from './definitions/assigned-definitions.ts';
 export * from './definitions/check-apps.ts';
@@ -36,7 +37,7 @@ export { openAppChanges } from './host/changes-directory.ts';
 export { withoutLinks } from './host/copies-directory.ts';
 export { type CopyAccess, ownCopies, type WantedCopy } from './host/copy-file.ts';
 export { awaitFileAnswer, followPulse, hasPulse, pulseMs, startPulse } from './host/file-pulse.ts';
-export { type Environment, proxyVariables } from './host/hook-environment.ts';
+export { proxyVariables } from './host/hook-environment.ts';
 export { createHookRunner } from './host/hook-runner.ts';
 export { KeptFiles, markOf } from './host/kept-files.ts';
 export { openLedger } from './host/ledger-directory.ts';

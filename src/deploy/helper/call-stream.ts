@@ -11,7 +11,7 @@ import { isHex, jsonValuesMax, parseStrictJson } from '../../node/protocol/index
 import { appValuesBytesMax } from '../apps/rules/index.ts';
 import { manifestBytesMax } from '../files/rules/manifest.ts';
 import type { ReadObject, RunningTask } from '../ports.ts';
-import { type Answer, type Hear, refuseCall } from './calls.ts';
+import { type Hear, type HelperAnswer, refuseCall } from './calls.ts';
 
 /**
  * Bounds a single line, and the sum of a stream's open calls. A change has each value three times: as
@@ -33,7 +33,7 @@ type Order = z.infer<ReturnType<typeof orderSchema>>;
 interface Reply {
   readonly task: number;
   /** Null: the task is cancelled. */
-  readonly answer: Answer | null;
+  readonly answer: HelperAnswer | null;
 }
 
 interface ObjectRequest {
@@ -110,7 +110,7 @@ export function serveCalls(
 interface CallerOptions {
   readonly open: () => Duplex;
   /** The last answer of the calls that were under way when the stream closed. */
-  readonly closed: (error: Error | null, hasAnswered: boolean) => Answer;
+  readonly closed: (error: Error | null, hasAnswered: boolean) => HelperAnswer;
   /** End the stream whenever no call is under way, so that the other side can end too. */
   readonly endsWhenIdle: boolean;
   /** The other side had answered, and then closed the stream during calls. Called before those calls fail. */
@@ -119,7 +119,7 @@ interface CallerOptions {
   readonly idle?: () => void;
 }
 
-export interface Caller {
+export interface StreamCaller {
   readonly call: PerformOnStream;
   isBusy(): boolean;
   /** Ends the stream, which cancels its tasks. */
@@ -136,7 +136,7 @@ interface Connection {
   readonly readers: Map<number, ReadObject>;
 }
 
-export function createCaller(options: CallerOptions): Caller {
+export function createCaller(options: CallerOptions): StreamCaller {
   const { open, closed, endsWhenIdle, lost, idle } = options;
   let current: Connection | null = null;
   let count = 0;

@@ -4,7 +4,7 @@
  */
 
 export { addAppSigners } from './add-signers.ts';
-export { type Answer, performOn, portOf } from './calls.ts';
+export { type HelperAnswer, performOn, portOf } from './calls.ts';
 export { Helper } from './helper.ts';
 export { createHelperClient, helperAnswers } from './helper-client.ts';
 export { type Installation, installApp, installProblem, uninstallApp } from './install-app.ts';

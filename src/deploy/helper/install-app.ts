@@ -2,6 +2,7 @@
  * What `seedling-ctl` does as root for a system app: it puts the app into the directory that the helper
  * reads, or takes it out.
  */
+
 import { chownSync, existsSync, readdirSync, readFileSync, rmdirSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import {
@@ -12,7 +13,8 @@ import {
   syncDirectory,
   withSafePath,
 } from '../../support/files/index.ts';
-import { type Environment, parseDefinitionFile, rewriteTemplateFiles } from '../apps/index.ts';
+import type { Environment } from '../../support/text/index.ts';
+import { parseDefinitionFile, rewriteTemplateFiles } from '../apps/index.ts';
 import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from '../apps/rules/index.ts';
 import { ownUsers } from './accounts.ts';
 import { helperDirectoryDefault } from './helper.ts';
@@ -32,7 +34,7 @@ export interface Installation {
   revert(): void;
 }
 
-export interface AppSource {
+export interface AppToInstall {
   /** With full paths of its templates. */
   readonly text: string;
   readonly definition: AppDefinition;
@@ -51,7 +53,7 @@ export function installProblem(definition: AppDefinition, environment: Environme
  * Returns the installed text too. Throws an `Error` that says what to do.
  */
 export function installApp(
-  source: AppSource,
+  source: AppToInstall,
   environment: Environment,
 ): Installation & { readonly text: string } {
   const { definition, isPrivate } = source;

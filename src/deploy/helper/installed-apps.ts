@@ -1,14 +1,11 @@
 /** Reads the definitions of system apps from the directory into which root installs them. */
+
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileReason, isCode, readTextFile } from '../../support/files/index.ts';
+import type { Environment } from '../../support/text/index.ts';
 import { describeProblems } from '../../support/text/yaml/index.ts';
-import {
-  anchorTemplates,
-  type DefinitionFile,
-  type Environment,
-  parseDefinitionFile,
-} from '../apps/index.ts';
+import { anchorTemplates, type DefinitionFile, parseDefinitionFile } from '../apps/index.ts';
 import { type AppDefinition, appsMax, definitionFileBytesMax } from '../apps/rules/index.ts';
 import { ownUsers } from './accounts.ts';
 import type { DescribedApps } from './calls.ts';

@@ -8,6 +8,7 @@
  * `directory` has their digests. Nothing else is remembered, so the helper of a new machine serves a restored
  * node like any other.
  */
+
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import {
@@ -25,12 +26,12 @@ import {
   replaceFileDurably,
   syncDirectory,
 } from '../../support/files/index.ts';
+import type { Environment } from '../../support/text/index.ts';
 import { describeProblems } from '../../support/text/yaml/index.ts';
 import {
   appDefinitionSchema,
   appSignersPath,
   definitionToJson,
-  type Environment,
   listRefusal,
   parseDefinitionFile,
   readAppSigners,
@@ -48,15 +49,15 @@ import {
 import type { OfferRefusal, ReadObject, RunningTask } from '../ports.ts';
 import { ownUsers } from './accounts.ts';
 import {
-  type Answer,
   type Call,
   type Hear,
+  type HelperAnswer,
   needsNoProbation,
   type Perform,
   refuseCall,
   withReader,
 } from './calls.ts';
-import { type AppRequest, callOf, digestOfDefinition, type OfferRequest } from './node-requests.ts';
+import { callOf, digestOfDefinition, type HelperAppRequest, type OfferRequest } from './node-requests.ts';
 import type { NotedOwners } from './noted-owners.ts';
 import { pathProblem } from './trusted-paths.ts';
 import { judgeSystemApp } from './user-changes.ts';
@@ -120,7 +121,7 @@ export class SignedApps {
   }
 
   take(
-    request: OfferRequest | AppRequest,
+    request: OfferRequest | HelperAppRequest,
     local: LocalApp | null,
     hear: Hear,
     readObject?: ReadObject,
@@ -165,7 +166,7 @@ export class SignedApps {
   }
 
   // g[impl signed.verified] g[impl signed.removed-key] g[impl signed.same-user]
-  async #admit(request: OfferRequest | AppRequest): Promise<Result<Admitted, OfferRefusal>> {
+  async #admit(request: OfferRequest | HelperAppRequest): Promise<Result<Admitted, OfferRefusal>> {
     const { method, app, signed = '' } = request;
     const read = readSignedApp(signed);
     if (!read.ok) return refuse('app-refused', read.reason);
@@ -296,7 +297,7 @@ export class SignedApps {
   }
 
   #carryOut(
-    request: AppRequest,
+    request: HelperAppRequest,
     admitted: Result<Admitted, OfferRefusal>,
     local: LocalApp | null,
     hear: Hear,
@@ -325,7 +326,7 @@ export class SignedApps {
     });
   }
 
-  #forget({ id, app }: AppRequest, hear: Hear): RunningTask {
+  #forget({ id, app }: HelperAppRequest, hear: Hear): RunningTask {
     const user = this.#read(app)?.user ?? String(process.getuid?.());
     this.retire(app);
     const definition = { ...appDefinitionSchema.parse({ app }), user };
@@ -385,7 +386,7 @@ export class SignedApps {
   }
 }
 
-type Offered = Extract<Answer, { type: 'offered' }>['verdict'];
+type Offered = Extract<HelperAnswer, { type: 'offered' }>['verdict'];
 type Refused = { readonly ok: false; readonly reason: OfferRefusal };
 
 function refuse(code: OfferRefusal['code'], message: string): Refused {
@@ -411,7 +412,7 @@ function machineRefusal({ only_with: path }: AppDefinition): Refused | null {
   return problem === null ? null : refuse('app-not-for-machine', `is not meant for this machine: ${problem}`);
 }
 
-function endsInLastGood(call: Call, answer: Answer): boolean {
+function endsInLastGood(call: Call, answer: HelperAnswer): boolean {
   if (answer.type !== 'ended' || answer.outcome.failure !== null) return false;
   if (call.method === 'undo') return call.request.isEarlierDefinition === true;
   return call.method === 'change' && needsNoProbation(call.request, answer.outcome);

@@ -3,10 +3,12 @@
  * `EnvironmentFile` in the helper's unit would take every variable that is meant for the node, whoever can
  * write the file.
  */
+
 import { existsSync } from 'node:fs';
 import { errorText } from '../../node/protocol/index.ts';
 import { readTextFile } from '../../support/files/index.ts';
-import { type Environment, proxyVariables } from '../apps/index.ts';
+import type { Environment } from '../../support/text/index.ts';
+import { proxyVariables } from '../apps/index.ts';
 import { ownUsers } from './accounts.ts';
 import { pathProblem } from './trusted-paths.ts';
 

@@ -124,7 +124,7 @@ export function withPossibleOwner(file: AppRender): AppRender {
 }
 
 /** The first place on a way that another user can change. */
-export interface Obstacle {
+export interface UntrustedPlace {
   readonly problem: string;
   /** The owner of a parent directory, if that owner causes the refusal. */
   readonly uid?: number;
@@ -149,7 +149,7 @@ export function pathProblem(
 }
 
 /** Null when root can use the target with its own rights. */
-export function obstacleForRoot(target: string): Obstacle | null {
+export function obstacleForRoot(target: string): UntrustedPlace | null {
   return obstacleOn(target, { users: [0], isTarget: true });
 }
 
@@ -180,7 +180,7 @@ function areNested(one: string, other: string): boolean {
   return `${one}/`.startsWith(`${other}/`) || other.startsWith(`${one}/`);
 }
 
-function obstacleOn(path: string, trust: Trust): Obstacle | null {
+function obstacleOn(path: string, trust: Trust): UntrustedPlace | null {
   try {
     const found = walk(path, trust);
     return found && { ...found, problem: `${path} is not safe: ${found.problem}` };
@@ -189,7 +189,7 @@ function obstacleOn(path: string, trust: Trust): Obstacle | null {
   }
 }
 
-function walk(path: string, trust: Trust): Obstacle | null {
+function walk(path: string, trust: Trust): UntrustedPlace | null {
   const { users, isTarget } = trust;
   const left = path.split('/').filter(Boolean);
   let directory = '/';
@@ -227,13 +227,13 @@ function plantedObstacle(
   entry: Stats | undefined,
   above: Stats,
   trust: Trust,
-): Obstacle | null {
+): UntrustedPlace | null {
   if ((above.mode & writableByOthers) === 0) return null;
   if (entry === undefined) return { problem: `it is missing, and everybody can make ${path}` };
   return trust.users.includes(entry.uid) ? null : writerObstacle(path, entry, trust);
 }
 
-function writerObstacle(path: string, entry: Stats, { users, mayOwn, remedy }: Trust): Obstacle | null {
+function writerObstacle(path: string, entry: Stats, { users, mayOwn, remedy }: Trust): UntrustedPlace | null {
   const { uid, mode } = entry;
   const isDirectory = entry.isDirectory();
   if (!users.includes(uid) && !(isDirectory && mayOwn?.(path, uid))) {

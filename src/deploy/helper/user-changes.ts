@@ -12,9 +12,9 @@ import type { Clock } from '../../node/ports/index.ts';
 import { assert } from '../../node/protocol/index.ts';
 import { fileReason, userName } from '../../support/files/index.ts';
 import { helperThreadFlag } from '../../support/heap/index.ts';
+import type { Environment } from '../../support/text/index.ts';
 import {
   createHookRunner,
-  type Environment,
   followPulse,
   hasPulse,
   KeptFiles,
@@ -25,7 +25,7 @@ import {
 import type { AppDefinition } from '../apps/rules/app-types.ts';
 import type { FileSeals } from '../ports.ts';
 import { type Account, accountOf, becomeUser, findAccount, groupsOfAccount, noAccount } from './accounts.ts';
-import { type Caller, createCaller, serveCalls } from './call-stream.ts';
+import { createCaller, type StreamCaller, serveCalls } from './call-stream.ts';
 import { type Call, type Perform, performOn, refuseCall, withoutLeftovers, withReader } from './calls.ts';
 import { type NotedOwners, notesBeyond, ownersIn } from './noted-owners.ts';
 import { systemCopiesAt } from './owners-copies.ts';
@@ -51,7 +51,7 @@ export interface UserChangesOptions {
 }
 
 interface Worker {
-  readonly caller: Caller;
+  readonly caller: StreamCaller;
   /** The account and the groups that the process took at its start. */
   readonly identity: string;
   idleTimer?: unknown;

@@ -7,7 +7,7 @@
  */
 import type { InspectionEvent } from 'xstate';
 import type { Clock } from '../../node/ports/index.ts';
-import { convergencePublishesMax, type Publish, type ReachedMark } from '../contract.ts';
+import { convergencePublishesMax, type ReachedMark, type VersionSpread } from '../contract.ts';
 import { type InspectedActor, machineOf, type ShownSnapshot } from './actors.ts';
 
 interface Seen {
@@ -50,7 +50,7 @@ export class Convergence {
     this.#onMark = onMark;
   }
 
-  publishes(): readonly Publish[] {
+  publishes(): readonly VersionSpread[] {
     return this.#publishes.map(({ seq, at, reached }) => ({
       seq,
       at,

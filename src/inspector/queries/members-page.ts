@@ -31,9 +31,11 @@ export const wantedSchema = z.strictObject({
   offset: z.int().min(0).default(0),
   limit: z.int().min(0).max(rowsMax).default(50),
 });
-export type Wanted = z.infer<typeof wantedSchema>;
+export type MembersPageRequest = z.infer<typeof wantedSchema>;
 
-export function createMembersPage(served: DeployNode): (rollout: Rollout, wanted: Wanted) => MembersPage {
+export function createMembersPage(
+  served: DeployNode,
+): (rollout: Rollout, wanted: MembersPageRequest) => MembersPage {
   // Sorting thousands of labels is the largest cost here, and they change seldom.
   let places: ReadonlyMap<string, number> = new Map();
   return ({ members }, wanted) => {
@@ -72,7 +74,7 @@ function counted(names: readonly string[]): MembersPage['groups'] {
   return [...countEach(names)].sort(([left], [right]) => naturalOrder(left, right));
 }
 
-function matcherOf({ find, group, program }: Wanted): (member: MemberStatus) => boolean {
+function matcherOf({ find, group, program }: MembersPageRequest): (member: MemberStatus) => boolean {
   const words = foldForSearch(find).split(/\s+/).filter(Boolean);
   const hasWords = (member: MemberStatus): boolean => {
     const text = searchedText(member);

@@ -1,5 +1,5 @@
 /** The queries of one page, with the answer that it was sent last for each. */
-import { type FeedFrame, type Json, type OperatorRequest, queriesMax } from '../contract.ts';
+import { type FeedFrame, type Json, type PageRequest, queriesMax } from '../contract.ts';
 import { makePatch } from './make-patch.ts';
 import type { ReadQuery } from './read-query.ts';
 import type { Rounds, RoundTaker } from './rounds.ts';
@@ -13,7 +13,7 @@ interface PageSocket {
 }
 
 interface Asked {
-  readonly query: OperatorRequest;
+  readonly query: PageRequest;
   sent: Json;
 }
 
@@ -31,7 +31,7 @@ export class PageQueries implements RoundTaker {
     this.#socket = socket;
   }
 
-  add(id: number, { method, params = {} }: OperatorRequest): void {
+  add(id: number, { method, params = {} }: PageRequest): void {
     if (this.#asked.size >= queriesMax) {
       this.#socket.send({ type: 'answer', id, patch: { is: { error: tooMany } } });
       return;

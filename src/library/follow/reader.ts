@@ -11,7 +11,7 @@ import type { Program } from './program.ts';
 import { dismiss } from './replica.ts';
 
 /** A set, the reason why the reader gets none, or null while it has to wait. */
-export type Reading = Texts | string | null;
+export type ReaderResult = Texts | string | null;
 
 export class Reader {
   readonly node: GrantedNode;
@@ -35,7 +35,7 @@ export class Reader {
    * Returns false if the reader is still owed a set. One that has not read the last line gets only the newest
    * set later.
    */
-  tell(reading: Reading): boolean {
+  tell(reading: ReaderResult): boolean {
     if (reading === null || this.#socket.writableLength > 0) return false;
     if (typeof reading === 'string') {
       dismiss(this.#socket, reading);
@@ -55,7 +55,7 @@ export class Reader {
 
 // g[impl follow.readers]
 /** The node's values, except where the program of the reader's name runs others, or has refused them. */
-export function readingOf({ node, name, list }: Reader, program: Program | undefined): Reading {
+export function readingOf({ node, name, list }: Reader, program: Program | undefined): ReaderResult {
   const { parts, startWait, mayOpen } = node;
   const held = startWait.isOver() ? heldValues(parts) : null;
   if (held === null) return null;

@@ -18,7 +18,7 @@ import {
   findTroubles,
   goodbyesOf,
   type News,
-  type NodeView,
+  type NodeKnowledge,
   type NotifierNotes,
   newsMessage,
   notesAfterLook,
@@ -175,7 +175,7 @@ function failuresIn(parts: AlertParts, id: number): AbortedTrial['failures'] {
 }
 
 /** Takes the verdicts without the words of `rollout`, which cost more than the judging. */
-function viewOf(parts: AlertParts): NodeView {
+function viewOf(parts: AlertParts): NodeKnowledge {
   const { served, system, clock } = parts;
   const [id, summary] = [system.membership?.trial?.id, runningTrialSummary({ system, clock })];
   const isPaused = id !== undefined && summary?.state === 'paused';

@@ -20,7 +20,7 @@ import { Body } from './body.ts';
 import { isErrorCode } from './errors.ts';
 import { acceptFor, packRequest, unpackBody } from './gzip.ts';
 import { operatorLimits } from './limits.ts';
-import { type EventLine, LineReader } from './line-reader.ts';
+import { LineReader, type RawEventLine } from './line-reader.ts';
 import { LineStream } from './line-stream.ts';
 import { closedError, dialError, OperatorError, unlessAborted } from './operator-error.ts';
 import { backgroundTimers, type Timers } from './timers.ts';
@@ -49,7 +49,7 @@ export interface OperatorClient {
    */
   subscribe(
     since: string | null,
-    onEvent: (event: EventLine) => void,
+    onEvent: (event: RawEventLine) => void,
     options?: { readonly follow?: boolean },
   ): Promise<Result<EventSubscription, Refusal>>;
   /** Opens the stream of live updates (the feed) for one inspector page. Throws as `request` does. */

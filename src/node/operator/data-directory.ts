@@ -9,6 +9,7 @@ import {
   ownInterfaces,
   readBytes,
 } from '../../support/files/index.ts';
+import type { Environment } from '../../support/text/index.ts';
 import { isFingerprint, parseAddress } from '../protocol/index.ts';
 import { fingerprintFileName } from '../transport/index.ts';
 import { OperatorError } from './operator-error.ts';
@@ -29,8 +30,6 @@ export const listenEverywhereFileName = 'listen-everywhere';
 export const localKeyFileName = 'local.key';
 /** This file holds the address of the inspector's page with its token, while the node serves the page. */
 export const inspectorUrlFileName = 'inspector.url';
-
-export type Environment = { readonly [name: string]: string | undefined };
 
 // i[impl local.directory]
 /**

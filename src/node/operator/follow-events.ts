@@ -5,7 +5,7 @@
 
 import type { Refused } from '../protocol/index.ts';
 import type { OperatorClient } from './client.ts';
-import type { EventLine } from './line-reader.ts';
+import type { RawEventLine } from './line-reader.ts';
 import { OperatorError, type OperatorFailure } from './operator-error.ts';
 import { pause } from './pause.ts';
 
@@ -18,7 +18,7 @@ interface Following {
   readonly waitMs: number;
   readonly signal: AbortSignal | undefined;
   reconnect(): Promise<OperatorClient>;
-  onEvent(event: EventLine): void;
+  onEvent(event: RawEventLine): void;
   /** Called after each subscription, with the id after which its events begin. */
   onSubscribed?(after: string): void;
   onLost?(error: OperatorError): void;
@@ -44,7 +44,7 @@ const passing: readonly OperatorFailure[] = ['unreachable', 'lost', 'local_files
 export async function followEvents(first: OperatorClient, following: Following): Promise<Refused | null> {
   const { follow, signal } = following;
   let { since } = following;
-  const take = (event: EventLine) => {
+  const take = (event: RawEventLine) => {
     following.onEvent(event);
     const id = event.type === 'gap' ? event.to : event.id;
     if (typeof id === 'string') since = id;

@@ -9,7 +9,6 @@ export { type ClosableOperatorClient, connectOperator, probeFingerprint } from '
 export {
   addressFileName,
   defaultDataDirectory,
-  type Environment,
   hasIpv6,
   inspectorUrlFileName,
   listenEverywhereFileName,
@@ -60,7 +59,7 @@ export {
   operatorLimitsOf,
   uploadPiecesMax,
 } from './limits.ts';
-export type { EventLine } from './line-reader.ts';
+export type { RawEventLine } from './line-reader.ts';
 export type { LineStream } from './line-stream.ts';
 export { ensureLocalOperatorKey, loadUserKey, readLocalOperatorKey } from './local-key.ts';
 export type { MethodOutcome } from './method.ts';

@@ -9,17 +9,17 @@ import { eventLineBytesMax } from './limits.ts';
  * One line of the event stream. Where events are missing, a line has the `type` `gap` and the fields `from`
  * and `to`.
  */
-export type EventLine = { readonly type: string } & { readonly [key: string]: Json };
+export type RawEventLine = { readonly type: string } & { readonly [key: string]: Json };
 
 export class LineReader {
   readonly #ending = Promise.withResolvers<void>();
   readonly ended = this.#ending.promise;
-  readonly #onLine: (line: EventLine) => void;
+  readonly #onLine: (line: RawEventLine) => void;
   #stream: Stream | null = null;
   #over = false;
   readonly #pending = new ByteQueue();
 
-  constructor(onLine: (line: EventLine) => void) {
+  constructor(onLine: (line: RawEventLine) => void) {
     this.#onLine = onLine;
   }
 
@@ -77,6 +77,6 @@ export class LineReader {
       this.end();
       return;
     }
-    if (isObject(line) && typeof line.type === 'string') this.#onLine(line as EventLine);
+    if (isObject(line) && typeof line.type === 'string') this.#onLine(line as RawEventLine);
   }
 }

@@ -3,11 +3,13 @@
  * and only the daemon's user can read it. Users who can read the data directory can therefore operate the
  * node.
  */
+
 import { accessSync, constants, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileReason, inDataDirectory, makeDirectory } from '../../support/files/index.ts';
+import type { Environment } from '../../support/text/index.ts';
 import { DamagedKeyError, type Identity, IdentityError, loadIdentityFile } from '../transport/index.ts';
-import { type Environment, localKeyFileName, unreadable, userStateDirectory } from './data-directory.ts';
+import { localKeyFileName, unreadable, userStateDirectory } from './data-directory.ts';
 import { OperatorError } from './operator-error.ts';
 
 // i[impl local.key] g[impl healing.made-again]

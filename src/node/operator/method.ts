@@ -16,7 +16,11 @@ import type { OperatorRole } from './roles.ts';
 import { noParams } from './schemas.ts';
 import type { ServedNode } from './served-node.ts';
 
-export interface Entry<Schema extends z.ZodType = z.ZodType, Value = unknown, Paged extends Paging = Paging> {
+export interface MethodEntry<
+  Schema extends z.ZodType = z.ZodType,
+  Value = unknown,
+  Paged extends Paging = Paging,
+> {
   /**
    * The lowest role that may call the method.
    * - `read` is for methods that change nothing, and show neither a secret nor a file on the node's machine.
@@ -55,7 +59,7 @@ export interface Method<
   Value = unknown,
   Paged extends Paging = Paging,
   Call = MethodCall<Node>,
-> extends Entry<Schema, Value, Paged> {
+> extends MethodEntry<Schema, Value, Paged> {
   run(call: Call, params: z.output<Schema>): Result<Value, Refusal> | Promise<Result<Value, Refusal>>;
   /**
    * Adds details to the rows of the requested page. Use it for details that would take too long to compute
@@ -148,7 +152,7 @@ export type DefineMethod<Node extends ServedNode> = <
   Paged extends Paging = never,
   Call = MethodCall<Node>,
 >(
-  entry: Omit<Entry<Schema, Value, Paged>, 'params'> & {
+  entry: Omit<MethodEntry<Schema, Value, Paged>, 'params'> & {
     /** The schema of the parameters. Absent if the method takes none. */
     readonly params?: () => Schema;
     run(call: Call, params: z.output<Schema>): Outcome | Promise<Outcome>;

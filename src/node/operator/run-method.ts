@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { memoized, printable, refuse } from '../protocol/index.ts';
 import type { Json, Refusal, Result } from '../protocol/types.ts';
 import { refuseInDowngradeWindow } from './downgrade-window.ts';
-import type { Entry, Method, MethodCall } from './method.ts';
+import type { Method, MethodCall, MethodEntry } from './method.ts';
 import { refuseBelow } from './roles.ts';
 import { ownWords } from './schema-words.ts';
 import { countSchema, refuseShape } from './schemas.ts';
@@ -54,14 +54,14 @@ export async function runMethod(
   return outcome;
 }
 
-const schemaOf = memoized((entry: Entry) => entry.params());
+const schemaOf = memoized((entry: MethodEntry) => entry.params());
 
 /**
  * Checks a request's parameters against the method's schema. `within` is the name by which a refusal refers
  * to the request.
  */
 function parseParams<Schema extends z.ZodType>(
-  entry: Entry<Schema>,
+  entry: MethodEntry<Schema>,
   params: unknown,
   within: string,
 ): Result<z.output<Schema>, Refusal> {

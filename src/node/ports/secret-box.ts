@@ -6,7 +6,7 @@
 import type { Result } from '../protocol/types.ts';
 
 /** The app and param that a secret belongs to. A sealed text cannot be opened for any other app or param. */
-export interface SecretPlace {
+export interface SecretOwner {
   readonly app: string;
   readonly param: string;
 }
@@ -36,6 +36,6 @@ export interface SecretBox {
   /**
    * Encrypts a value into ASCII text without white space. Sealing the same value twice gives different texts.
    */
-  seal(value: string, place: SecretPlace): Result<string, SecretFailure>;
-  open(sealed: string, place: SecretPlace): Result<string, SecretFailure>;
+  seal(value: string, place: SecretOwner): Result<string, SecretFailure>;
+  open(sealed: string, place: SecretOwner): Result<string, SecretFailure>;
 }

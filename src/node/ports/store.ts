@@ -198,7 +198,7 @@ export interface SetAsideHead {
   readonly untilSeq: number;
 }
 
-export interface ParamRow extends Param {
+export interface StoredParamRow extends Param {
   /** The seq at which this param last changed. */
   readonly version_seq: number;
 }
@@ -325,7 +325,7 @@ export interface GroveStore extends ReplacedStore, NotesStore {
   leave(floor: GroveFloor): void;
   floor(groveId: string, leaderFingerprint: string): GroveFloor | null;
   /** The value that each param has for this node. */
-  params(): readonly ParamRow[];
+  params(): readonly StoredParamRow[];
   /** Replaces the stored param values of this node without storing a new payload. */
   projectParams(rows: FollowedRows, seq: number): void;
   /**

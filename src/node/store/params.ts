@@ -2,16 +2,16 @@
  * `grove_params` holds the value of each param as it applies to this node in the current payload, and
  * `grove_facts` holds the node's label. Each row has the number of the version in which it last changed.
  */
-import type { ParamRow } from '../ports/store.ts';
+import type { StoredParamRow } from '../ports/store.ts';
 import type { Param } from '../protocol/types.ts';
 import type { SqlConnection } from './database.ts';
 
 export interface ParamsTable {
-  params(): readonly ParamRow[];
+  params(): readonly StoredParamRow[];
   /** Looks up a param in the cached rows, which were derived from the verified payload. */
-  param(name: string): ParamRow | undefined;
+  param(name: string): StoredParamRow | undefined;
   /** Lists the params of one kind. It returns the same array until a param of that kind changes. */
-  ofKind(kind: Param['kind']): readonly ParamRow[];
+  ofKind(kind: Param['kind']): readonly StoredParamRow[];
   /**
    * Updates the table to the params of version `seq`, and writes only the rows that differ. Returns the names
    * of the changed and deleted rows.
@@ -23,7 +23,7 @@ export interface ParamsTable {
 }
 
 export function paramsTable(connection: SqlConnection, table: 'grove_params' | 'grove_facts'): ParamsTable {
-  const select = connection.prepare<ParamRow>(
+  const select = connection.prepare<StoredParamRow>(
     `SELECT name, kind, value, version_seq FROM ${table} ORDER BY name`,
   );
   const upsert = connection.prepare(
@@ -33,10 +33,10 @@ export function paramsTable(connection: SqlConnection, table: 'grove_params' | '
   const remove = connection.prepare(`DELETE FROM ${table} WHERE name = ?`);
 
   /** The cached rows of the table, by name. Null until they have been read. */
-  let known: Map<string, ParamRow> | null = null;
-  const byKind = new Map<Param['kind'] | undefined, readonly ParamRow[]>();
+  let known: Map<string, StoredParamRow> | null = null;
+  const byKind = new Map<Param['kind'] | undefined, readonly StoredParamRow[]>();
 
-  function rows(): Map<string, ParamRow> {
+  function rows(): Map<string, StoredParamRow> {
     known ??= new Map(select.all().map((row) => [row.name, row]));
     return known;
   }
@@ -49,7 +49,7 @@ export function paramsTable(connection: SqlConnection, table: 'grove_params' | '
     // g[impl store.version-seq]
     project: (params, seq) => {
       const before = rows();
-      const after = new Map<string, ParamRow>();
+      const after = new Map<string, StoredParamRow>();
       const changed: string[] = [];
       for (const { name, kind, value } of params) {
         const row = before.get(name);

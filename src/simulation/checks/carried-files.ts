@@ -3,7 +3,7 @@ import { carriedDirectory, editionIn, filesOfEdition } from '../world/carried-fi
 import type { SimulatedFile } from '../world/simulated-files.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import { signedParam } from '../world/simulated-signers.ts';
-import type { Check, Finding, World } from '../world/world.ts';
+import type { Check, World, WorldFinding } from '../world/world.ts';
 import { textByTheRules } from './values-by-the-rules.ts';
 
 const arrival = 'sources-arrive';
@@ -42,7 +42,7 @@ export function placedBytesAreSigned(): Check {
   };
 }
 
-function lackOf(node: SimulatedNode): Finding[] {
+function lackOf(node: SimulatedNode): WorldFinding[] {
   const edition = assignedEdition(node);
   if (edition === null) return [];
   const lacking = Object.entries(filesOfEdition(edition)).flatMap(([path, bytes]) =>

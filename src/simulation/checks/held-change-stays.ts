@@ -6,7 +6,7 @@ import { isSealed, type UndoneChanges } from '../../node/protocol/index.ts';
 import type { Payload, Place, VersionId } from '../../node/protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
-import { addPublished, branch, buildsOn, isRecovery, type Published } from './published-versions.ts';
+import { addPublished, branch, buildsOn, isRecovery, type PublishedPayload } from './published-versions.ts';
 import { lists } from './values-by-the-rules.ts';
 
 const name = 'held-change-stays';
@@ -15,7 +15,7 @@ const lookEveryMs = 5_000;
 
 /** A payload that the grove went on without. */
 interface Loss {
-  readonly lost: Published;
+  readonly lost: PublishedPayload;
   /** The nodes that replaced it, with the state of their disks then. */
   readonly holders: Map<SimulatedNode, number>;
   /**
@@ -29,12 +29,12 @@ interface Loss {
 }
 
 export function heldChangeStays(): Check {
-  const published = new Map<string, Published>();
-  const held = new Map<SimulatedNode, { readonly published: Published; readonly restores: number }>();
-  const losses = new Map<Published, Loss>();
-  const judged = new Set<Published>();
+  const published = new Map<string, PublishedPayload>();
+  const held = new Map<SimulatedNode, { readonly published: PublishedPayload; readonly restores: number }>();
+  const losses = new Map<PublishedPayload, Loss>();
+  const judged = new Set<PublishedPayload>();
 
-  function learn(node: SimulatedNode, version: VersionId): Published | null {
+  function learn(node: SimulatedNode, version: VersionId): PublishedPayload | null {
     const known = published.get(version.hash);
     if (known !== undefined) return known;
     const learnt = addPublished(published, node, version);
@@ -47,7 +47,7 @@ export function heldChangeStays(): Check {
    * The operator chose where the recovery goes on from, on a node that held these versions. No leader names
    * them again.
    */
-  function leaveOut(lost: Published, recovery: Published): void {
+  function leaveOut(lost: PublishedPayload, recovery: PublishedPayload): void {
     for (const step of branch(lost, recovery)) {
       judged.add(step);
       losses.delete(step);
@@ -110,13 +110,13 @@ export function heldChangeStays(): Check {
   };
 }
 
-function baseOf(lost: Published, next: Published): Published {
+function baseOf(lost: PublishedPayload, next: PublishedPayload): PublishedPayload {
   let base = lost.parent;
   while (base !== null && !buildsOn(next, base)) base = base.parent;
   return base ?? lost;
 }
 
-function lossOf(lost: Published, next: Published): Loss {
+function lossOf(lost: PublishedPayload, next: PublishedPayload): Loss {
   const before = baseOf(lost, next).payload;
   // A removal takes the own values and the groups of its member with it.
   const stays = (place: string) =>
@@ -167,15 +167,15 @@ function areLinked(world: World, { holders, lost }: Loss): boolean {
 function unnamed(
   { store }: SimulatedNode,
   loss: Loss,
-  current: Published,
-  published: ReadonlyMap<string, Published>,
+  current: PublishedPayload,
+  published: ReadonlyMap<string, PublishedPayload>,
 ): readonly string[] {
   const { lost } = loss;
   const { seq, hash, termChain } = lost.version;
   if (buildsOn(current, lost)) return [];
   forgetRedone(loss, current.payload);
   const rows = store.replacedPayloads();
-  const hasRow = ({ version }: Published) =>
+  const hasRow = ({ version }: PublishedPayload) =>
     rows.some((row) => row.hash === version.hash) || store.isReplacedClosed(version.hash);
   // The leader has set it aside below a later payload of the same side, which may have taken its changes
   // back.
@@ -200,7 +200,7 @@ function unnamed(
     parent?.version.hash === base.hash ? [payload.leader_fp] : [],
   );
   // A recovery drops the terms that named an earlier base, so the leader needs a version from before it.
-  const namesBase = ({ payload, version }: Published) =>
+  const namesBase = ({ payload, version }: PublishedPayload) =>
     store.payloadAt(version.seq)?.version.hash === version.hash &&
     (!isRecovery(payload, lost.payload) || payload.terms?.[0].after?.hash === base.hash);
   const canTell =

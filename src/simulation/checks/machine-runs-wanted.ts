@@ -10,7 +10,7 @@ import type { ModelledMachine, ShopProcess } from '../world/modelled-machine.ts'
 import { shopApp, shopVariantOf } from '../world/shop-app.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import { titleOf } from '../world/simulated-signers.ts';
-import type { Check, Finding, World } from '../world/world.ts';
+import type { Check, World, WorldFinding } from '../world/world.ts';
 import { payloadOnDisk, valueByTheRules } from './values-by-the-rules.ts';
 
 const name = 'machine-runs-wanted';
@@ -56,7 +56,7 @@ export function machineRunsWanted(): Check {
   };
 }
 
-export function shopsDown(world: World): readonly Finding[] {
+export function shopsDown(world: World): readonly WorldFinding[] {
   return world.findings(({ machine, store }) => {
     if (machine === null || !proven.has(machine)) return null;
     if (machine.serving !== null && machine.afterReboot !== null) return null;

@@ -11,25 +11,25 @@ import type { Payload } from '../../node/protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 import { isNewerByTheRules } from './order-of-the-rules.ts';
-import { addPublished, branch, buildsOn, isRecovery, type Published } from './published-versions.ts';
+import { addPublished, branch, buildsOn, isRecovery, type PublishedPayload } from './published-versions.ts';
 
 const name = 'no-ok-is-undone';
 
 export function noOkIsUndone(): Check {
-  const published = new Map<string, Published>();
+  const published = new Map<string, PublishedPayload>();
   /** The honest node that signed each version, and how many disks that node had lost by then. */
-  const signers = new Map<Published, { readonly node: SimulatedNode; readonly disksLost: number }>();
+  const signers = new Map<PublishedPayload, { readonly node: SimulatedNode; readonly disksLost: number }>();
   /** The answered versions that `newest` builds on. */
-  let inForce: Published[] = [];
-  let newest: Published | null = null;
+  let inForce: PublishedPayload[] = [];
+  let newest: PublishedPayload | null = null;
 
-  function isCause(step: Published): boolean {
+  function isCause(step: PublishedPayload): boolean {
     const signer = signers.get(step);
     if (signer === undefined || signer.node.disksLost > signer.disksLost) return true;
     return step.parent !== null && overrulesLeaders(step.payload, step.parent.payload);
   }
 
-  function judge(world: World, answered: readonly Published[], winner: Published): void {
+  function judge(world: World, answered: readonly PublishedPayload[], winner: PublishedPayload): void {
     inForce = answered.filter((one) => buildsOn(winner, one));
     const lost = answered.findLast(
       (one) => !buildsOn(winner, one) && ![...branch(one, winner), ...branch(winner, one)].some(isCause),
@@ -79,7 +79,7 @@ function overrulesLeaders(next: Payload, before: Payload): boolean {
  * A repeated hand-over loses nothing when the next leader builds on the first hand-over's version: that
  * member leads in both cases.
  */
-function repeatsHandOver({ payload, parent }: Published): boolean {
+function repeatsHandOver({ payload, parent }: PublishedPayload): boolean {
   const grantees = ({ standby = [] }: Payload) => standby.map(({ leader_fp }) => leader_fp).join();
   return (
     payload.now === true && parent?.payload.now === true && grantees(payload) === grantees(parent.payload)

@@ -2,10 +2,10 @@
 import { type Payload, payloadView, type VersionId } from '../../node/protocol/index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 
-export interface Published {
+export interface PublishedPayload {
   readonly version: VersionId;
   readonly payload: Payload;
-  readonly parent: Published | null;
+  readonly parent: PublishedPayload | null;
 }
 
 /**
@@ -13,10 +13,10 @@ export interface Published {
  * before any other node, so the previous entry in that node's history is the payload's parent.
  */
 export function addPublished(
-  published: Map<string, Published>,
+  published: Map<string, PublishedPayload>,
   node: SimulatedNode,
   version: VersionId,
-): Published | null {
+): PublishedPayload | null {
   const [newest, below] = node.store.history({ limit: 2 });
   if (newest?.version.hash !== version.hash) return null;
   const parent = published.get(below?.version.hash ?? '') ?? null;
@@ -35,9 +35,9 @@ export function isRecovery(next: Payload, before: Payload): boolean {
 }
 
 /** The versions up to `tip` that `other` does not build on. */
-export function branch(tip: Published, other: Published): readonly Published[] {
-  const steps: Published[] = [];
-  for (let step: Published | null = tip; step !== null && !buildsOn(other, step); step = step.parent)
+export function branch(tip: PublishedPayload, other: PublishedPayload): readonly PublishedPayload[] {
+  const steps: PublishedPayload[] = [];
+  for (let step: PublishedPayload | null = tip; step !== null && !buildsOn(other, step); step = step.parent)
     steps.push(step);
   return steps;
 }

@@ -13,7 +13,7 @@ import {
 import { isWrongValue } from '../plan/app-instructions.ts';
 import { serviceApp } from '../plan/service-instructions.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
-import type { Check, Finding, World } from '../world/world.ts';
+import type { Check, World, WorldFinding } from '../world/world.ts';
 import {
   lists,
   openedTextOf,
@@ -61,7 +61,7 @@ function firstStrayRow({ store, fingerprint }: SimulatedNode, payload: Payload):
 }
 
 /** Running members with an app that does not run with the member's value, although it could. */
-export function valuesBehind(world: World): readonly Finding[] {
+export function valuesBehind(world: World): readonly WorldFinding[] {
   return world.honest.flatMap((node) => {
     const payload = node.hasApps && node.process !== null ? payloadOnDisk(node) : null;
     if (

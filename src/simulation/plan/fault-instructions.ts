@@ -8,7 +8,7 @@ import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 import { restoreSimulatedApps } from './app-instructions.ts';
 import { type Lie, lyings } from './lies.ts';
-import { actionsMax, type Fields, nodeMax, nodes, ofNode, ofWorld, timeMax } from './step-kind.ts';
+import { actionsMax, nodeMax, nodes, ofNode, ofWorld, type StepFields, timeMax } from './step-kind.ts';
 import { endRestoredTokens } from './token-instructions.ts';
 
 const share = z.number().min(0).max(1);
@@ -110,7 +110,11 @@ export const faultSteps = [
 ];
 
 /** Kills the process at once, or when it reaches the point for the `after + 1`th time. */
-function crash(node: SimulatedNode, { point, after = 0 }: Fields<typeof crashFields>, world: World): void {
+function crash(
+  node: SimulatedNode,
+  { point, after = 0 }: StepFields<typeof crashFields>,
+  world: World,
+): void {
   if (point === undefined) {
     if (node.process === null) world.refusals.asked(`${node.name} is down`);
     node.crash();
@@ -124,7 +128,7 @@ function crash(node: SimulatedNode, { point, after = 0 }: Fields<typeof crashFie
   };
 }
 
-function restore(node: SimulatedNode, action: Fields<typeof restoreFields>, world: World): void {
+function restore(node: SimulatedNode, action: StepFields<typeof restoreFields>, world: World): void {
   // A restored leader may sign numbers again that it used before, which makes a fork.
   if (node === world.leader && action.recovers !== true) world.expectsForks = true;
   const record = action.keepsRecord ? recoveryStateOf(node.store) : null;

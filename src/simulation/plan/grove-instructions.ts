@@ -10,7 +10,7 @@ import {
 import { expectReports } from '../checks/reports-come-in-time.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
-import { type Fields, name, node, nodes, ofNode, ofWorld, word } from './step-kind.ts';
+import { name, node, nodes, ofNode, ofWorld, type StepFields, word } from './step-kind.ts';
 
 /** The grove itself refuses a name that breaks its other rules. */
 const publishedName = z.string().max(63, `is no name of a param: ${nameRule}`);
@@ -79,7 +79,7 @@ export const groveSteps = [
   ),
 ];
 
-function publish(world: World, action: Fields<typeof publishFields>): void {
+function publish(world: World, action: StepFields<typeof publishFields>): void {
   const { name = 'greeting', value = '', values = { [name]: value }, on, node } = action;
   const set = Object.entries(values).map(([name, value]) => ({ name, kind: 'text', value }) as const);
   const change: Change =

@@ -1,5 +1,5 @@
 /** Plans, and how they are played. */
-export type { Action, Instruction, Plan } from './action.ts';
+export type { Instruction, Plan, PlanAction } from './action.ts';
 export { type Lie, memberLies } from './lies.ts';
 export { parsePlan } from './plan-schema.ts';
 export { type Played, type PlayOptions, play } from './play.ts';

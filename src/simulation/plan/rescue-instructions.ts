@@ -4,7 +4,7 @@ import { foundingWork, type GroveSystem, joinInstead } from '../../../actors/ind
 import { atOnce, formatTimestamp, paramRows, payloadView, signPayload } from '../../node/protocol/index.ts';
 import { pinOf, type SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
-import { type Fields, node, ofNode } from './step-kind.ts';
+import { node, ofNode, type StepFields } from './step-kind.ts';
 
 export const simulatedOperator = { kind: 'simulation', id: 'operator', display: 'operator' };
 
@@ -60,7 +60,7 @@ type Running = { readonly node: SimulatedNode; readonly system: GroveSystem; rea
 function ofRunningNode<Name extends string, Shape extends z.ZodRawShape>(
   instruction: Name,
   shape: Shape,
-  carryOut: (running: Running, fields: Fields<Shape>, world: World) => void,
+  carryOut: (running: Running, fields: StepFields<Shape>, world: World) => void,
 ) {
   return ofNode(instruction, shape, (node, fields, world) => {
     if (node.process === null) return;

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { newSecretValue } from '../checks/secret-only-for-readers.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { World } from '../world/world.ts';
-import { type Fields, type InstructionOf, name, node, nodes, ofWorld } from './step-kind.ts';
+import { type InstructionOf, name, node, nodes, ofWorld, type StepFields } from './step-kind.ts';
 
 const secretFields = {
   name,
@@ -17,7 +17,7 @@ const secretFields = {
 /** The leader gives a secret a new value. Without `for` and `forAll` the secret keeps its readers. */
 export const secretStep = ofWorld('secret', secretFields, setSecret);
 
-function setSecret(world: World, instruction: Fields<typeof secretFields>): void {
+function setSecret(world: World, instruction: StepFields<typeof secretFields>): void {
   const named = instruction.for?.flatMap((number) => world.nodes[number]?.fingerprint ?? []) ?? null;
   const keepsReaders = named === null && instruction.forAll !== true;
   const node = instruction.node === undefined ? world.leader : world.nodes[instruction.node];

@@ -9,7 +9,7 @@ import type { HookRun } from '../../deploy/ports.ts';
 import { command, renderedFile, textParam } from '../world/definition-parts.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
-import { type Fields, ofNode, time } from './step-kind.ts';
+import { ofNode, type StepFields, time } from './step-kind.ts';
 
 export const serviceApp = 'service';
 export const serviceFiles = ['/srv/service/one.conf', '/srv/service/two.conf'] as const;
@@ -104,7 +104,7 @@ function addService({ time: clock }: World, node: SimulatedNode): Service {
   return service;
 }
 
-function definitionOf({ link, broken = false, watched }: Fields<typeof serviceFields>): AppDefinition {
+function definitionOf({ link, broken = false, watched }: StepFields<typeof serviceFields>): AppDefinition {
   const template = broken ? 'wrong {{release}}' : '{{release}}';
   return {
     name: serviceApp,

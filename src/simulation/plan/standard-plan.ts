@@ -1,6 +1,6 @@
 /** The plan of a run without a scenario: publishes at random moments, and the faults that were asked for. */
 import { SeededRandom } from '../world/seeded-random.ts';
-import type { Action, Plan } from './action.ts';
+import type { Plan, PlanAction } from './action.ts';
 
 export interface StandardFaults {
   /** Share of the links that breaks at each publish. */
@@ -26,7 +26,7 @@ export function standardPlan(
 ): Plan {
   const { seed, nodes, publishes, breakLinks, crashes, cutOff, parts } = options;
   const random = new SeededRandom(seed, 'plan');
-  const actions: Action[] = [];
+  const actions: PlanAction[] = [];
   let at = 0;
   for (let count = 1; count <= publishes; count += 1) {
     at += random.between(gapMs.least, gapMs.most);

@@ -22,18 +22,18 @@ export const name = z.string().refine(isName, `is no name of a param or an app: 
 
 /** Read-only throughout, and without the action's time. */
 export type InstructionOf<Schema> = Schema extends z.ZodType ? Plain<Omit<z.infer<Schema>, 'at'>> : never;
-export type Fields<Shape extends z.ZodRawShape> = Plain<z.infer<z.ZodObject<Shape>>>;
+export type StepFields<Shape extends z.ZodRawShape> = Plain<z.infer<z.ZodObject<Shape>>>;
 
 type Plain<Value> = { readonly [Key in keyof Value]: Plain<Exclude<Value[Key], undefined>> };
 
 export function ofWorld<Name extends string, Shape extends z.ZodRawShape>(
   instruction: Name,
   shape: Shape,
-  carryOut: (world: World, fields: Fields<Shape>) => void,
+  carryOut: (world: World, fields: StepFields<Shape>) => void,
 ) {
   return {
     schema: z.strictObject({ at: time, do: z.literal(instruction), ...shape }),
-    carryOut: (world: World, fields: object) => carryOut(world, fields as Fields<Shape>),
+    carryOut: (world: World, fields: object) => carryOut(world, fields as StepFields<Shape>),
   };
 }
 
@@ -41,10 +41,10 @@ export function ofWorld<Name extends string, Shape extends z.ZodRawShape>(
 export function ofNode<Name extends string, Shape extends z.ZodRawShape>(
   instruction: Name,
   shape: Shape,
-  carryOut: (node: SimulatedNode, fields: Fields<Shape>, world: World) => void,
+  carryOut: (node: SimulatedNode, fields: StepFields<Shape>, world: World) => void,
 ) {
   return ofWorld(instruction, { node, ...shape }, (world, fields) => {
     const target = world.nodes[(fields as { readonly node: number }).node];
-    if (target !== undefined) carryOut(target, fields as Fields<Shape>, world);
+    if (target !== undefined) carryOut(target, fields as StepFields<Shape>, world);
   });
 }

@@ -7,7 +7,7 @@ import { worldBeganAt } from '../world/node-clock.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import { enrolmentServiceOf } from '../world/simulated-tokens.ts';
 import type { World } from '../world/world.ts';
-import { type Fields, name, node, ofWorld } from './step-kind.ts';
+import { name, node, ofWorld, type StepFields } from './step-kind.ts';
 
 const tokenFields = {
   token: name,
@@ -50,7 +50,10 @@ function enrol(world: World, name: string, machine: SimulatedNode | undefined): 
   });
 }
 
-function create(world: World, { token: name, uses = 1, seconds = 300 }: Fields<typeof tokenFields>): void {
+function create(
+  world: World,
+  { token: name, uses = 1, seconds = 300 }: StepFields<typeof tokenFields>,
+): void {
   const issuer = world.leader;
   const created = enrolmentServiceOf(issuer, world.seed)?.create({
     usesMax: uses,

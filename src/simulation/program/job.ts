@@ -2,7 +2,7 @@
 import type { Plan, StandardFaults } from '../plan/index.ts';
 import type { Shrunk } from '../plan/shrink.ts';
 import type { Window } from '../report/mermaid.ts';
-import type { RunResult } from '../report/result.ts';
+import type { ScenarioResult } from '../report/result.ts';
 
 export interface Job {
   readonly seed: number;
@@ -31,7 +31,7 @@ export interface JobFiles {
   readonly plot: string | null;
 }
 
-export interface Failure extends Shrunk {
+export interface ShrunkFailure extends Shrunk {
   /** The command that plays the plan again, once it is saved as `FILE`. */
   readonly command: string;
   /** The last lines before the violation. */
@@ -40,9 +40,9 @@ export interface Failure extends Shrunk {
 
 export interface JobDone {
   readonly kind: 'done';
-  readonly result: RunResult;
+  readonly result: ScenarioResult;
   /** For a run with violations: the smallest plan that still fails. */
-  readonly failure: Failure | null;
+  readonly failure: ShrunkFailure | null;
 }
 
 export interface JobProgress {

@@ -2,7 +2,7 @@
  * Shows the progress of the runs in one terminal line that is overwritten. Writes nothing when stderr is not
  * a terminal.
  */
-import type { RunResult } from '../report/result.ts';
+import type { ScenarioResult } from '../report/result.ts';
 import type { JobProgress } from './job.ts';
 
 export class Progress {
@@ -20,7 +20,7 @@ export class Progress {
     this.#show(this.#jobs === 1 ? `${phase}: ${time}` : `${this.#count()}  ${phase}: ${time}`);
   }
 
-  done({ violations }: RunResult): void {
+  done({ violations }: ScenarioResult): void {
     this.#finished += 1;
     if (violations.length > 0) this.#failed += 1;
     if (this.#jobs > 1) this.#show(this.#count());

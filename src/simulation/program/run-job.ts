@@ -16,7 +16,7 @@ import { watchStates } from '../report/state-watch.ts';
 import { traceHeadOf, traceLine, writeTrace } from '../report/trace-file.ts';
 import { scenarioNamed } from '../scenarios/index.ts';
 import { playScenario, scriptOf } from '../scenarios/play-scenario.ts';
-import type { Failure, Job, JobDone, JobProgress } from './job.ts';
+import type { Job, JobDone, JobProgress, ShrunkFailure } from './job.ts';
 
 const nodesDefault = 100;
 /**
@@ -77,7 +77,7 @@ function playJob(
 }
 
 /** The plan as it was played, made smaller while the first violation's check still fails. */
-function shrinkJob(job: Job, played: Played): Failure {
+function shrinkJob(job: Job, played: Played): ShrunkFailure {
   const [first] = played.violations;
   const nodes = played.world.nodes.length;
   const fails = (count: number, plan: Plan): boolean => {

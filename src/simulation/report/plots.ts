@@ -3,7 +3,7 @@
  * grove.
  */
 import type { Played } from '../plan/play.ts';
-import type { RunResult } from './result.ts';
+import type { ScenarioResult } from './result.ts';
 import { plotSvg, type Series } from './svg.ts';
 
 /** A longer run shows its last twelve publishes. */
@@ -35,8 +35,8 @@ export function spreadPlot({ world, settledAt }: Played): string {
 }
 
 /** Plots time and message counts against the number of nodes. */
-export function growthPlot(results: readonly RunResult[]): string {
-  const by = (value: (result: RunResult) => number | null): [number, number][] =>
+export function growthPlot(results: readonly ScenarioResult[]): string {
+  const by = (value: (result: ScenarioResult) => number | null): [number, number][] =>
     results.flatMap((result): [number, number][] => {
       const found = value(result);
       return found === null ? [] : [[result.nodes, found]];

@@ -6,7 +6,7 @@
 import type { Played } from '../plan/play.ts';
 import { rounded, type SpreadTimes, spreadTimes } from '../world/spread.ts';
 
-export type RunResult = Readonly<ReturnType<typeof resultOf>>;
+export type ScenarioResult = Readonly<ReturnType<typeof resultOf>>;
 
 export function resultOf(
   played: Played,

@@ -1,7 +1,7 @@
 /** Prints the result of a run as text: scenario, spread of each publish, and violations. */
 
 import type { Violation } from '../world/world.ts';
-import type { RunResult } from './result.ts';
+import type { ScenarioResult } from './result.ts';
 
 /** With more publishes, the first twenty get a line each. */
 const rowsMax = 20;
@@ -9,7 +9,7 @@ const rowsMax = 20;
 const aboveAllowed =
   'A time above "allowed" fails no check: that figure is a target for honest nodes on working links. A node that was off, was cut off, or lost its links by lying gets a version only over its next link, and one whose peer falls silent first waits for that peer.';
 
-export function runText(result: RunResult): string {
+export function runText(result: ScenarioResult): string {
   const { nodes, seed, scenario, publishes, summary, violations, latency_ms } = result;
   const what = scenario === null ? '' : `${scenario}, `;
   // A scenario provokes refusals on purpose, and its reader has no plan in which to look up an index.
@@ -48,7 +48,7 @@ export function runText(result: RunResult): string {
   ].join('\n');
 }
 
-function summaryLines(result: RunResult): string[] {
+function summaryLines(result: ScenarioResult): string[] {
   const { summary, links_per_node } = result;
   const { all_latencies_median: median, all_latencies_max: most } = summary;
   const time =
@@ -65,7 +65,7 @@ function summaryLines(result: RunResult): string[] {
   ];
 }
 
-function isAboveAllowed({ summary }: RunResult): boolean {
+function isAboveAllowed({ summary }: ScenarioResult): boolean {
   return (summary.all_latencies_max ?? 0) > summary.latencies_allowed;
 }
 
@@ -74,7 +74,7 @@ export function violationLine({ check, node, at, detail }: Violation): string {
 }
 
 /** One line for each size, for the growth of the effort with the grove. */
-export function growthText(results: readonly RunResult[]): string {
+export function growthText(results: readonly ScenarioResult[]): string {
   const rows = results.map(({ nodes, summary, wall_ms, rss_mb, violations }) => [
     `${nodes}`,
     `${summary.all_latencies_median ?? '-'}`,

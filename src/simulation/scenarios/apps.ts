@@ -1,12 +1,12 @@
 /** Scenarios with apps that follow grove params: early, late, slow, failing and offline ones. */
-import type { Action } from '../plan/index.ts';
+import type { PlanAction } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
 import { at, boundApp, followers, minute, outage, publishSteps, second } from './steps.ts';
 
 const app = 'web';
 
 /** The grove has a greeting, and every follower an app that follows it, ten seconds from the beginning. */
-function boundApps(nodes: number): Action[] {
+function boundApps(nodes: number): PlanAction[] {
   return [
     ...publishSteps(0, 1, second, 'the first'),
     // An app with two params, one of which follows the grove's greeting.
@@ -27,7 +27,7 @@ export const localApps: readonly Scenario[] = [
     nodes: 6,
     write: (random, nodes) => [
       ...boundApps(nodes),
-      ...followers(nodes).flatMap((node): Action[] => {
+      ...followers(nodes).flatMap((node): PlanAction[] => {
         const from = random.between(10 * second, 50 * second);
         const how = random.chance(0.5) ? 'stop' : 'crash';
         return [

@@ -1,11 +1,11 @@
 /** Scenarios with a leader whose disk is restored from a backup. */
-import type { Action } from '../plan/index.ts';
+import type { PlanAction } from '../plan/index.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario } from './scenario.ts';
 import { at, minute, publishSteps, second } from './steps.ts';
 
 /** A backup, then publishes that the backup does not contain, then the leader's crash. */
-function lostNumbers(random: SeededRandom): Action[] {
+function lostNumbers(random: SeededRandom): PlanAction[] {
   return [
     ...publishSteps(0, 2, second),
     ...at(3 * second, { do: 'backup', node: 0 }),

@@ -1,5 +1,5 @@
 /** Scenarios with clocks that are wrong. */
-import type { Action } from '../plan/index.ts';
+import type { PlanAction } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
 import { at, everybody, minute, outage, publishSteps, second } from './steps.ts';
 
@@ -13,8 +13,8 @@ export const wrongClocks: readonly Scenario[] = [
     nodes: 9,
     write: (random, nodes) => {
       const skew = () => random.pick([-skewMs, 0, skewMs]);
-      const set = (node: number): Action[] => at(0, { do: 'clock', node, skewMs: skew() });
-      const later = (node: number): Action[] =>
+      const set = (node: number): PlanAction[] => at(0, { do: 'clock', node, skewMs: skew() });
+      const later = (node: number): PlanAction[] =>
         random.chance(0.3) ? at(random.between(second, minute), { do: 'clock', node, skewMs: skew() }) : [];
       return [
         ...everybody(nodes).flatMap(set),

@@ -1,5 +1,5 @@
 /** Scenarios with crashes between any two steps of publishing, applying and running commands of apps. */
-import type { Action } from '../plan/index.ts';
+import type { PlanAction } from '../plan/index.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { crashPoints } from '../world/simulated-disk.ts';
 import type { Scenario } from './scenario.ts';
@@ -42,7 +42,7 @@ export const crashes: readonly Scenario[] = [
       'The leader dies while it signs, before and after it stores, and after some lines, and starts again each time.',
     nodes: 7,
     write: (random, nodes) =>
-      deathsFrom('signing', random, nodes).flatMap((death, index): Action[] => {
+      deathsFrom('signing', random, nodes).flatMap((death, index): PlanAction[] => {
         const from = index * gapMs;
         return [
           ...at(from, { do: 'crash', node: 0, ...death }, { do: 'publish', value: `death ${index}` }),
@@ -57,7 +57,7 @@ export const crashes: readonly Scenario[] = [
       'Followers die while they verify, before and after they store, and after some lines of passing it on.',
     nodes: 9,
     write: (random, nodes) =>
-      deathsFrom('verifying', random, nodes).flatMap((death, index): Action[] => {
+      deathsFrom('verifying', random, nodes).flatMap((death, index): PlanAction[] => {
         const from = index * 15 * second;
         const dying = random.sample(followers(nodes), Math.ceil(nodes / 3));
         return [
@@ -79,7 +79,7 @@ export const crashes: readonly Scenario[] = [
         ...at(9 * second, { do: 'commands', node, app: 'web', ms: random.between(second, 15 * second) }),
       ]),
       // The last crash is not followed by a publish, so the interrupted work itself has to finish.
-      ...random.sample(appDeaths, appDeaths.length).flatMap((death, index): Action[] => {
+      ...random.sample(appDeaths, appDeaths.length).flatMap((death, index): PlanAction[] => {
         const from = 10 * second + index * 40 * second;
         const dying = random.sample(followers(nodes), Math.ceil(nodes / 2));
         const { laterMs = 0, ...point } = { laterMs: 0, ...death };

@@ -1,5 +1,5 @@
 /** Scenarios with full or slow disks. */
-import type { Action } from '../plan/index.ts';
+import type { PlanAction } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
 import { at, everybody, minute, outage, publishSteps, second } from './steps.ts';
 
@@ -11,7 +11,7 @@ export const fullDisks: Scenario = {
     const full = random.sample(everybody(nodes), Math.ceil(nodes / 2));
     return [
       ...publishSteps(0, 12, 5 * second),
-      ...full.flatMap((node): Action[] => {
+      ...full.flatMap((node): PlanAction[] => {
         const from = random.between(0, 20 * second);
         const restarts = random.chance(0.3) ? outage(node, from + 5 * second, from + 8 * second) : [];
         return [

@@ -1,5 +1,5 @@
 /** A scenario with every kind of fault, in random order. */
-import { type Action, type Instruction, memberLies } from '../plan/index.ts';
+import { type Instruction, memberLies, type PlanAction } from '../plan/index.ts';
 import { someSecret } from '../plan/secret-instructions.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario, Script } from './scenario.ts';
@@ -49,7 +49,7 @@ function mixed(mix: Mix, random: SeededRandom, nodes: number): Script {
   const { deedsMin, deedsMax, withinMs } = mix;
   const members = random.chance(0.3) ? Math.max(3, nodes - 2) : nodes;
   const liar = random.chance(0.3) ? 1 + random.below(members - 1) : null;
-  const plan: Action[] = publishSteps(0, mix.publishes, withinMs / mix.publishes);
+  const plan: PlanAction[] = publishSteps(0, mix.publishes, withinMs / mix.publishes);
   const how = random.pick(memberLies);
   if (liar !== null && how !== undefined) plan.push({ at: second, do: 'lie', node: liar, how });
   const changesLeaders = random.chance(mix.changingLeaders);
@@ -182,12 +182,14 @@ function foundingAgain(
   nodes: number,
   liar: number | null,
   withinMs: number,
-): readonly Action[] {
+): readonly PlanAction[] {
   const at = random.between(withinMs / 2, withinMs);
   const moving = everybody(nodes).filter(() => random.chance(0.9));
   return [
     { at, do: 'found-again', node: someHonest(random, nodes, liar) },
-    ...moving.map((node): Action => ({ at: at + random.between(second, minute), do: 'join-instead', node })),
+    ...moving.map(
+      (node): PlanAction => ({ at: at + random.between(second, minute), do: 'join-instead', node }),
+    ),
   ];
 }
 

@@ -1,6 +1,6 @@
 /** Scenarios in which the files of a signed app have to find their way to its members. */
 import { fileLies } from '../plan/file-instructions.ts';
-import type { Action, Instruction } from '../plan/index.ts';
+import type { Instruction, PlanAction } from '../plan/index.ts';
 import { titleOfEdition } from '../world/carried-files.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import { signedParam, signedValue } from '../world/simulated-signers.ts';
@@ -11,7 +11,7 @@ import { at, everybody, followers, minute, second } from './steps.ts';
 const slowLines = at(0, { do: 'conditions', bytesPerMs: 25 });
 
 /** The first leader gets the edition, and assigns it to these members. */
-export function assignEdition(time: number, edition: number, members: readonly number[]): Action[] {
+export function assignEdition(time: number, edition: number, members: readonly number[]): PlanAction[] {
   const value = signedValue(titleOfEdition(edition));
   return at(
     time,
@@ -25,7 +25,7 @@ function each(
   time: number,
   what: 'expect-files' | 'damage-block' | 'stop' | 'start',
   nodes: readonly number[],
-): Action[] {
+): PlanAction[] {
   return nodes.map((node) => ({ at: time, do: what, node }));
 }
 
@@ -137,7 +137,7 @@ export const travellingFiles: readonly Scenario[] = [
 ];
 
 /** A node dies only once, because a change that is cut short twice is undone. */
-function someFaults(random: SeededRandom, node: number): Action[] {
+function someFaults(random: SeededRandom, node: number): PlanAction[] {
   const moment = () => random.between(0, minute);
   const [downAt, cutAt] = [moment(), moment()];
   return [

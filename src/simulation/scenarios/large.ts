@@ -1,6 +1,6 @@
 /** Groves of the size that the product is built for. */
 import type { Place } from '../../node/protocol/types.ts';
-import type { Action, Instruction } from '../plan/index.ts';
+import type { Instruction, PlanAction } from '../plan/index.ts';
 import { type FleetChange, sharedSettings, siteSettings } from '../reference-fleet.ts';
 import { SignatureVerdicts, simulatedSigner } from '../world/keys.ts';
 import type { Scenario } from './scenario.ts';
@@ -25,7 +25,7 @@ export const thousandNodes: Scenario = {
       plan: [
         ...publishSteps(0, changes, everyMs),
         ...[1, 3, 5].flatMap((change) => at(change * everyMs - 1, { do: 'break-links', share: 0.05 })),
-        ...some(0.02).flatMap((node): Action[] => {
+        ...some(0.02).flatMap((node): PlanAction[] => {
           const from = random.between(0, changes * everyMs);
           const how = random.chance(0.5) ? 'stop' : 'crash';
           return outage(node, from, from + random.between(second, 20 * second), how);

@@ -1,5 +1,5 @@
 /** Scenarios in which the leader is lost, replaced, or comes back. */
-import type { Action } from '../plan/index.ts';
+import type { PlanAction } from '../plan/index.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario } from './scenario.ts';
 import { at, everybody, followers, minute, publishSteps, second } from './steps.ts';
@@ -12,7 +12,7 @@ const standbys = [
 ];
 
 /** Some publishes of one node, which may not be the newest leader. */
-function publishesOf(node: number, from: number, count: number, word: string): Action[] {
+function publishesOf(node: number, from: number, count: number, word: string): PlanAction[] {
   return publishSteps(from, count, second, word).map((action) => ({ ...action, node }));
 }
 

@@ -3,7 +3,7 @@
  * meanwhile.
  */
 import { paramOfApp } from '../../node/protocol/index.ts';
-import type { Action, Instruction } from '../plan/index.ts';
+import type { Instruction, PlanAction } from '../plan/index.ts';
 import { shopKey } from '../plan/machine-instructions.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import { type ShopVariant, shopApp, shopParams, shopTitle } from '../world/shop-app.ts';
@@ -91,7 +91,7 @@ function changed(random: SeededRandom, shop: Shop, text: string): Shop {
 }
 
 /** Most faults begin within the change that is published at `from`, or within its undo. */
-function someFault(random: SeededRandom, node: number, from: number): Action[] {
+function someFault(random: SeededRandom, node: number, from: number): PlanAction[] {
   const time = from + random.between(1, random.chance(0.7) ? 3 * second : 10 * second);
   const back = at(time + random.between(200, 2 * second), { do: 'start', node });
   switch (random.pick(['power', 'power', 'crash', 'jam', 'jam'] as const)) {

@@ -1,5 +1,5 @@
 /** Scenarios with network partitions that heal. */
-import type { Action, Instruction } from '../plan/index.ts';
+import type { Instruction, PlanAction } from '../plan/index.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario } from './scenario.ts';
 import { at, everybody, followers, minute, publishSteps, second } from './steps.ts';
@@ -54,7 +54,7 @@ export const singleCuts: readonly Scenario[] = cuts.map(({ cut, nodes = 10, ...n
 }));
 
 /** Publishes while the cut lasts, which the other side misses, and one after the network is whole again. */
-function during(cut: Instruction, random: SeededRandom): Action[] {
+function during(cut: Instruction, random: SeededRandom): PlanAction[] {
   // Shorter than an idle link lives, or longer.
   const lastsMs = random.pick([10 * second, 25 * second, 90 * second, 10 * minute]);
   return [
@@ -71,7 +71,7 @@ export const partitionFlapping: Scenario = {
   about: 'A cut comes and goes, each time along another line, for seconds or for a minute.',
   nodes: 12,
   write: (random, nodes) => {
-    const plan: Action[] = publishSteps(0, 20, 6 * second);
+    const plan: PlanAction[] = publishSteps(0, 20, 6 * second);
     let time = second;
     for (let count = 0; count < 10; count += 1) {
       const part = random.sample(everybody(nodes), 1 + random.below(nodes - 1));

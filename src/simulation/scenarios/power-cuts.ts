@@ -1,11 +1,11 @@
 /** Power cuts: nodes stop at once and lose the writes that their disks had not flushed. */
-import type { Action } from '../plan/index.ts';
+import type { PlanAction } from '../plan/index.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario } from './scenario.ts';
 import { at, everybody, followers, minute, publishSteps, second } from './steps.ts';
 
 /** Cuts the power of the leader and of half the members. Each starts again within `withinMs`. */
-function cut(random: SeededRandom, nodes: number, time: number, withinMs: number): Action[] {
+function cut(random: SeededRandom, nodes: number, time: number, withinMs: number): PlanAction[] {
   const members = random.sample(followers(nodes), Math.ceil((nodes - 1) / 2));
   return [
     ...at(time, { do: 'power-cut', nodes: [0, ...members] }),

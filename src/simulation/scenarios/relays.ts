@@ -1,5 +1,5 @@
 /** Scenarios in which members that relay reports to the leader crash. */
-import type { Action } from '../plan/index.ts';
+import type { PlanAction } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
 import { at, followers, minute, outage, publishSteps, second } from './steps.ts';
 
@@ -17,7 +17,7 @@ export const relaysDie: Scenario = {
     return [
       ...at(0, { do: 'cut-one-way', from: [0], to: far }, { do: 'cut-one-way', from: far, to: [0] }),
       ...publishSteps(50 * second, 5, 2 * second, 'before'),
-      ...Array.from({ length: rounds }, (_, round): Action[] => {
+      ...Array.from({ length: rounds }, (_, round): PlanAction[] => {
         const from = (round + 2) * minute;
         const dying = random.sample(near, random.between(1, Math.ceil(near.length / 2)));
         return [

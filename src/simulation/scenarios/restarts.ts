@@ -1,5 +1,5 @@
 /** Nodes that start together, or that stop, by a clean shutdown or a crash, and start again. */
-import type { Action } from '../plan/index.ts';
+import type { PlanAction } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
 import { at, everybody, followers, hour, minute, outage, publishSteps, second } from './steps.ts';
 
@@ -8,7 +8,7 @@ export const rollingRestarts: Scenario = {
   about: 'One node after the other is stopped and started again, the leader too, while the leader publishes.',
   nodes: 10,
   write: (random, nodes) => [
-    ...random.sample(everybody(nodes), nodes).flatMap((node, index): Action[] => {
+    ...random.sample(everybody(nodes), nodes).flatMap((node, index): PlanAction[] => {
       const from = index * 6 * second;
       const how = random.chance(0.5) ? 'stop' : 'crash';
       return outage(node, from, from + 2 * second + random.between(second, 4 * second), how);
@@ -24,7 +24,7 @@ export const leaderAwayForAWeek: Scenario = {
   nodes: 5,
   write: (random, nodes) => {
     const back = 7 * 24 * hour;
-    const restarts = followers(nodes).flatMap((node): Action[] => {
+    const restarts = followers(nodes).flatMap((node): PlanAction[] => {
       const from = random.between(hour, back - hour);
       return outage(node, from, from + minute);
     });

@@ -1,5 +1,5 @@
 /** Scenarios in which a service meets several faults at once. */
-import type { Action } from '../plan/index.ts';
+import type { PlanAction } from '../plan/index.ts';
 import { serviceParts } from '../plan/service-instructions.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario } from './scenario.ts';
@@ -63,7 +63,7 @@ function someChange(
   random: SeededRandom,
   site: { readonly node: number; readonly link: boolean },
   time: number,
-): Action[] {
+): PlanAction[] {
   if (random.chance(0.15)) return at(time, { do: 'service', ...site, broken: random.chance(0.8) });
   const set = [
     { name: 'release', value: `${random.pick(['good', 'good', 'wrong', 'refused'])} ${random.uint32()}` },
@@ -78,7 +78,7 @@ function someChange(
   ];
 }
 
-function someFault(random: SeededRandom, node: number, time: number): Action[] {
+function someFault(random: SeededRandom, node: number, time: number): PlanAction[] {
   const ms = random.between(500, 6 * second);
   switch (random.pick(['command', 'command', 'command', 'disk', 'edit', 'restore', 'off'] as const)) {
     case 'disk':

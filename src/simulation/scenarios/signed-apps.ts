@@ -1,5 +1,5 @@
 /** Scenarios in which the definitions of a signed app meet faults and changes of leaders. */
-import type { Action, Instruction } from '../plan/index.ts';
+import type { Instruction, PlanAction } from '../plan/index.ts';
 import { storeDamages } from '../world/damaged-store.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import { signedParam, signedValue } from '../world/simulated-signers.ts';
@@ -38,7 +38,7 @@ export const signedApps = {
   },
 } satisfies Scenario;
 
-function someChange(random: SeededRandom, nodes: number, time: number): Action[] {
+function someChange(random: SeededRandom, nodes: number, time: number): PlanAction[] {
   const node = random.below(nodes);
   if (random.chance(0.1)) return at(time, { do: 'settings', unset: [{ name: signedParam }] });
   if (random.chance(0.1))

@@ -1,5 +1,5 @@
 /** A scenario in which machines come with enrolment tokens, before and after the tokens have ended. */
-import type { Action } from '../plan/index.ts';
+import type { PlanAction } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
 import { at, minute, second } from './steps.ts';
 
@@ -13,7 +13,7 @@ export const tokensEnd: Scenario = {
   nodesMin: 5,
   write: (random, nodes) => {
     const [early, late] = [nodes - 2, nodes - 1];
-    const endings: readonly (readonly Action[])[] = [
+    const endings: readonly (readonly PlanAction[])[] = [
       at(20 * second, { do: 'withdraw-token', token: 'short' }, { do: 'withdraw-token', token: 'long' }),
       at(20 * second, { do: 'clock', node: 0, skewMs: random.pick([-weekMs, weekMs]) }),
       [

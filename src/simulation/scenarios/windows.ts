@@ -1,5 +1,5 @@
 /** A scenario in which apps have a maintenance window. */
-import type { Action } from '../plan/index.ts';
+import type { PlanAction } from '../plan/index.ts';
 import { storeDamages } from '../world/damaged-store.ts';
 import { worldBeganAt } from '../world/node-clock.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
@@ -63,7 +63,12 @@ function someHours(random: SeededRandom): string {
 }
 
 /** Lasts for a minute at most. */
-function faultOf(kind: (typeof faults)[number], random: SeededRandom, node: number, time: number): Action[] {
+function faultOf(
+  kind: (typeof faults)[number],
+  random: SeededRandom,
+  node: number,
+  time: number,
+): PlanAction[] {
   const startAfter = (msMax: number) => at(time + random.between(2 * second, msMax), { do: 'start', node });
   const cut = at(time, { do: 'power-cut', nodes: [node] });
   const restart = at(time + second, { do: 'restart-app', node, app });

@@ -6,8 +6,9 @@
  * with a flush or after half a minute. systemd keeps the unit that it has loaded until it is reloaded. The
  * process keeps what it read at its start. Nothing here follows a file by itself.
  */
+
 import type { HookRun } from '../../deploy/ports.ts';
-import type { Timers } from './programs.ts';
+import type { Timers } from '../../node/operator/timers.ts';
 import { shopSettingsFiles, shopUnitFile } from './shop-app.ts';
 import type { SimulatedFiles } from './simulated-files.ts';
 import { writeBackMs } from './unflushed-writes.ts';

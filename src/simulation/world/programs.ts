@@ -2,11 +2,9 @@
  * The commands that apps run on a node's machine. A running command survives the death of the node's process,
  * as a real one does, until it ends or somebody stops it.
  */
-import type { Clock } from '../../node/ports/index.ts';
+import type { Timers } from '../../node/operator/timers.ts';
 
-export type Timers = Pick<Clock, 'setTimeout' | 'clearTimeout'>;
-
-export interface Program {
+export interface SimulatedProgram {
   /** Of the run; unique on one disk. */
   readonly id: string;
   readonly app: string;
@@ -20,8 +18,8 @@ export type ParamValues = { readonly [param: string]: string | null };
 
 /** Sees programs come and go. */
 interface ProgramWatch {
-  readonly began?: (program: Program) => void;
-  readonly ended?: (program: Program, how: 'well' | 'badly' | 'stopped') => void;
+  readonly began?: (program: SimulatedProgram) => void;
+  readonly ended?: (program: SimulatedProgram, how: 'well' | 'badly' | 'stopped') => void;
 }
 
 export class Programs {
@@ -29,7 +27,7 @@ export class Programs {
   readonly told = new Map<string, ParamValues | null>();
   /** By app: how many of its commands, checks and probes have ended badly. */
   readonly failures = new Map<string, number>();
-  readonly #running = new Map<string, { readonly program: Program; readonly timer: unknown }>();
+  readonly #running = new Map<string, { readonly program: SimulatedProgram; readonly timer: unknown }>();
   readonly #timers: Timers;
   readonly #watch: ProgramWatch;
 
@@ -38,12 +36,12 @@ export class Programs {
     this.#watch = watch;
   }
 
-  get running(): readonly Program[] {
+  get running(): readonly SimulatedProgram[] {
     return [...this.#running.values()].map(({ program }) => program);
   }
 
   begin(
-    program: Program,
+    program: SimulatedProgram,
     { ms, well }: { readonly ms: number; readonly well: boolean },
     done: () => void,
   ): void {

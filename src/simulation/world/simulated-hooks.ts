@@ -21,10 +21,11 @@ import type {
   UnitRequest,
   UnitRunState,
 } from '../../deploy/ports.ts';
-import type { SecretBox, SecretFailure, SecretPlace } from '../../node/ports/index.ts';
+import type { Timers } from '../../node/operator/timers.ts';
+import type { SecretBox, SecretFailure, SecretOwner } from '../../node/ports/index.ts';
 import type { Result } from '../../node/protocol/types.ts';
 import type { ModelledMachine } from './modelled-machine.ts';
-import { type ParamValues, Programs, type Timers } from './programs.ts';
+import { type ParamValues, Programs } from './programs.ts';
 import { simulatedCopies } from './simulated-copies.ts';
 import { renderedText, SimulatedFiles } from './simulated-files.ts';
 
@@ -340,12 +341,12 @@ export class SimulatedSecrets implements SecretBox {
   /** Set to lose the key. */
   lost = false;
 
-  seal(value: string, { app, param }: SecretPlace): Result<string, SecretFailure> {
+  seal(value: string, { app, param }: SecretOwner): Result<string, SecretFailure> {
     if (this.lost) return keyMissing;
     return { ok: true, value: Buffer.from(`${app} ${param} ${value}`).toString('base64') };
   }
 
-  open(sealed: string, { app, param }: SecretPlace): Result<string, SecretFailure> {
+  open(sealed: string, { app, param }: SecretOwner): Result<string, SecretFailure> {
     if (this.lost) return keyMissing;
     const place = `${app} ${param} `;
     const text = Buffer.from(sealed, 'base64').toString();

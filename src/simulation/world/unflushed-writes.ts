@@ -2,8 +2,8 @@
  * Simulates what a power cut takes from a disk: every write since the last flush. It copies the database
  * before the first unflushed write, so only nodes that lose power in the plan use it.
  */
+import type { Timers } from '../../node/operator/timers.ts';
 import { flushDelayMs } from '../../node/store/index.ts';
-import type { Timers } from './programs.ts';
 
 /** A system writes by itself what nobody flushed, after this time. */
 export const writeBackMs = 30_000;

@@ -11,7 +11,7 @@ export interface Named {
   readonly label: string;
 }
 
-export type Found<Known extends Named> =
+export type FoundByName<Known extends Named> =
   | { readonly ok: true; readonly value: Known }
   /** `problem` is a sentence for the operator, without its full stop. Unclear: it fits several. */
   | { readonly ok: false; readonly isUnclear: boolean; readonly problem: string };
@@ -22,7 +22,7 @@ export const prefixDigitsMin = 4;
 const candidatesMax = 4;
 
 /** Never guesses between two, nor from half a label: whoever is found may be revoked next. */
-export function findByName<Known extends Named>(text: string, known: readonly Known[]): Found<Known> {
+export function findByName<Known extends Named>(text: string, known: readonly Known[]): FoundByName<Known> {
   const label = plainLabel(text);
   const digits = plainFingerprint(text);
   const isPrefix = /^[0-9a-f]+$/.test(digits) && digits.length >= prefixDigitsMin;
@@ -43,7 +43,7 @@ export function findByName<Known extends Named>(text: string, known: readonly Kn
  */
 export function nameFinder<Known extends Named>(
   known: readonly Known[],
-): (text: string, isWhole?: boolean) => Found<Known> {
+): (text: string, isWhole?: boolean) => FoundByName<Known> {
   const index = new Map<string, Known[]>();
   for (const one of known)
     for (const key of [foldCase(one.label), one.fingerprint.slice(0, prefixDigitsMin)])
@@ -72,7 +72,7 @@ function withLabel<Known extends Named>(label: string, known: readonly Known[]):
   return exact.length > 0 ? exact : known.filter((one) => foldCase(one.label) === foldCase(label));
 }
 
-function notFound(label: string, known: readonly Named[]): Found<never> & { readonly ok: false } {
+function notFound(label: string, known: readonly Named[]): FoundByName<never> & { readonly ok: false } {
   const similar = known.filter((one) => foldCase(one.label).includes(foldCase(label)));
   const labels = known.map((one) => one.label);
   const nearest = similar.length > 0 ? null : didYouMean(label, labels);

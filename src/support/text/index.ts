@@ -7,6 +7,7 @@ export * from './byte-sizes.ts';
 export * from './decode-text.ts';
 export * from './edit-lines.ts';
 export * from './empty-fields.ts';
+export type * from './environment.ts';
 export * from './find-by-name.ts';
 export { fingerprintProblem, plainFingerprint } from './fingerprints.ts';
 export * from './fit-columns.ts';

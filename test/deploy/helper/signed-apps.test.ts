@@ -6,7 +6,7 @@ import { oncePerNode } from '../../../actors/per-node.ts';
 import { startNode } from '../../../src/daemon/node.ts';
 import { deploying } from '../../../src/deploy/actors/resources.ts';
 import { appDefinitionSchema } from '../../../src/deploy/apps/index.ts';
-import { type Answer, createHelperClient } from '../../../src/deploy/helper/index.ts';
+import { createHelperClient, type HelperAnswer } from '../../../src/deploy/helper/index.ts';
 import { ctl } from '../../cli/ctl.ts';
 import { longRun } from '../../long-run.ts';
 import { withDatabase } from '../../support/migrated-database.ts';
@@ -56,7 +56,7 @@ describe('the helper', () => {
   function connect() {
     const client = createHelperClient(place.start());
     onTestFinished(client.close);
-    const last = (resolve: (answer: Answer) => void) => (answer: Answer) => {
+    const last = (resolve: (answer: HelperAnswer) => void) => (answer: HelperAnswer) => {
       if (answer.type !== 'begins') resolve(answer);
       return null;
     };
@@ -76,9 +76,13 @@ describe('the helper', () => {
     });
     return {
       offer: (value: string) =>
-        new Promise<Answer>((resolve) => client.offer?.({ app: 'web', value, local: null }, last(resolve))),
+        new Promise<HelperAnswer>((resolve) =>
+          client.offer?.({ app: 'web', value, local: null }, last(resolve)),
+        ),
       ask: (method: 'change' | 'undo' | 'confirm' | 'prepare', value: string) =>
-        new Promise<Answer>((resolve) => client.perform({ method, request: task(value) }, last(resolve))),
+        new Promise<HelperAnswer>((resolve) =>
+          client.perform({ method, request: task(value) }, last(resolve)),
+        ),
     };
   }
 

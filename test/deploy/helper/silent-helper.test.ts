@@ -3,7 +3,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { appDefinitionSchema } from '../../../src/deploy/apps/index.ts';
-import { type Answer, createHelperClient } from '../../../src/deploy/helper/index.ts';
+import { createHelperClient, type HelperAnswer } from '../../../src/deploy/helper/index.ts';
 import { rolloutOf } from '../../../src/deploy/operate/fleet/rollout.ts';
 import { runTurns } from '../../../src/node/protocol/index.ts';
 import { codesOf, groveOf, type OperatedNode, operatedNode } from '../../daemon/secret-nodes.ts';
@@ -78,7 +78,7 @@ it('the leader, doctor and diagnose name a silent helper, and no app is blamed',
 it('a helper whose command runs for long is not silent', async () => {
   const front = socketFor({ diagnose: ['/usr/bin/tail', '-f', '/dev/null'] });
   const { clock, news, client } = clientOf(front);
-  const answers: Answer[] = [];
+  const answers: HelperAnswer[] = [];
   const request = { id: 'long', definition: appDefinitionSchema.parse(front.definition), values: {} };
   client.perform({ method: 'diagnose', request }, (answer) => {
     answers.push(answer);

@@ -1,10 +1,10 @@
 /** The text of a notifier's message. */
 import { expect, it } from 'vitest';
-import { type Finding, newsMessage } from '../../../src/deploy/rules.ts';
+import { newsMessage, type TroubleFinding } from '../../../src/deploy/rules.ts';
 
-const off = (name: string): Finding => ({ kind: 'member', name, state: 'off' });
+const off = (name: string): TroubleFinding => ({ kind: 'member', name, state: 'off' });
 
-function messageOf(sender: string, findings: readonly Finding[]): string {
+function messageOf(sender: string, findings: readonly TroubleFinding[]): string {
   const alarms = new Map(findings.map((finding) => [finding.name, finding]));
   return newsMessage(sender, { greets: false, alarms, allClears: new Map(), aborted: [] });
 }
@@ -46,7 +46,7 @@ it.each([
   '<http://a.example|docs>',
   'a\nb',
 ])('lets %j neither mention anybody nor hide a link', (name) => {
-  const problem: Finding = { kind: 'problem', name: 'A certificate needs renewal', detail: name };
+  const problem: TroubleFinding = { kind: 'problem', name: 'A certificate needs renewal', detail: name };
   const message = messageOf(name, [off(name), problem]);
   expect(message).not.toMatch(/[@<>[\]&]/);
   expect(message.split('\n')).toHaveLength(4);

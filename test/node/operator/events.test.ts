@@ -1,6 +1,6 @@
 /** Subscriptions to a node's events. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type EventLine, readLocalOperatorKey } from '../../../src/node/operator/index.ts';
+import { type RawEventLine, readLocalOperatorKey } from '../../../src/node/operator/index.ts';
 import type { Stream } from '../../../src/node/transport/types.ts';
 import { type OperatorNode, rawConnection, sendRaw, startNode } from './fixture.ts';
 
@@ -87,12 +87,12 @@ describe('an event stream', () => {
 
     const chunks: Uint8Array[] = [];
     const opened = await stream;
-    const seen = (): EventLine[] =>
+    const seen = (): RawEventLine[] =>
       Buffer.concat(chunks)
         .toString('utf8')
         .split('\n')
         .filter((line) => line.endsWith('}'))
-        .map((line) => JSON.parse(line) as EventLine);
+        .map((line) => JSON.parse(line) as RawEventLine);
     opened.open({ data: (bytes) => void chunks.push(bytes), end: () => {}, aborted: () => {} });
     await expect.poll(() => Buffer.concat(chunks).includes(`"seq":${last}}`)).toBe(true);
     const lines = seen();
@@ -117,11 +117,11 @@ describe('an event stream', () => {
 });
 
 function collector(): {
-  lines: EventLine[];
-  take(line: EventLine): void;
-  until(count: number): Promise<EventLine[]>;
+  lines: RawEventLine[];
+  take(line: RawEventLine): void;
+  until(count: number): Promise<RawEventLine[]>;
 } {
-  const lines: EventLine[] = [];
+  const lines: RawEventLine[] = [];
   let wake = (): void => {};
   return {
     lines,

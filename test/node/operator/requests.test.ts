@@ -1,7 +1,11 @@
 /** The rules that apply to requests of every method. */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { connectOperator, type EventLine, readLocalOperatorKey } from '../../../src/node/operator/index.ts';
+import {
+  connectOperator,
+  type RawEventLine,
+  readLocalOperatorKey,
+} from '../../../src/node/operator/index.ts';
 import { createEphemeralIdentity } from '../../../src/node/transport/index.ts';
 import {
   describePeers,
@@ -242,7 +246,7 @@ describe('a request', () => {
       { actor: { ...stated, display: 'local' }, user: 'ana as root' },
     ]);
     server.emit('grove.member-revoked', {}, server.served.store.audit(50).at(-1)?.actor);
-    const events: EventLine[] = [];
+    const events: RawEventLine[] = [];
     const followed = await local.subscribe('', (event) => events.push(event), { follow: false });
     if (followed.ok) await followed.value.ended;
     expect(events[0]).toMatchObject({ actor: { display: 'local' }, user: 'ana as root' });

@@ -1,6 +1,6 @@
 /** Problems carry their next steps as data. */
 import { expect, it } from 'vitest';
-import { type Described, describeMember } from '../../../src/deploy/operate/words/member-words.ts';
+import { type DescribedMember, describeMember } from '../../../src/deploy/operate/words/member-words.ts';
 import { troubleReason } from '../../../src/deploy/rules.ts';
 import { problemOf } from '../../../src/node/protocol/index.ts';
 
@@ -37,7 +37,7 @@ it('leaves out "on it" for the operator of the member itself, and keeps "on its 
 });
 
 // g[verify report.advice]
-it.for<[Partial<Described>, RegExp]>([
+it.for<[Partial<DescribedMember>, RegExp]>([
   [{ state: 'applying', troubles: [{ app: 'shop', code: 'not-installed' }] }, /^sign and publish/],
   [{ state: 'applying', troubles: [{ app: 'shop', code: 'value-missing' }] }, /^if shop is a signed app/],
   [{ troubles: [{ app: 'shop', code: 'on-hold' }] }, /apps resume shop --on ab`/],
@@ -52,7 +52,7 @@ it.for<[Partial<Described>, RegExp]>([
 });
 
 // g[verify report.failure-order]
-it.for<[Described['cause'] & string, string, RegExp]>([
+it.for<[DescribedMember['cause'] & string, string, RegExp]>([
   ['lost-data', 'port', /^undid port.*; also, it healed/],
   ['lost-data', 'greeting', /^has the new version, but it healed/],
   ['identity-conflict', 'port', /is not one machine/],

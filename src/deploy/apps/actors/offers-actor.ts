@@ -9,7 +9,14 @@ import { callbackActor, whenStoreFails } from '../../../../actors/index.ts';
 import { reportsName, sendFrom } from '../../../../machines/index.ts';
 import { formatTimestamp } from '../../../node/protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
-import type { AppRow, AssignedText, Assignment, AssignmentStore, Offer, OfferAnswer } from '../../ports.ts';
+import type {
+  AppRow,
+  AssignedText,
+  Assignment,
+  AssignmentStore,
+  OfferAnswer,
+  SignedAppOffer,
+} from '../../ports.ts';
 import type { OffersToApps } from '../machine/app-events.ts';
 import { lostAppsNote } from '../ports/recorded-app.ts';
 import {
@@ -152,7 +159,7 @@ function takeTogether(
 
 function takeAnswer(
   round: Round,
-  { app, value, keepsLocal }: Omit<Offer, 'local'>,
+  { app, value, keepsLocal }: Omit<SignedAppOffer, 'local'>,
   answer: OfferAnswer,
 ): OffersToApps[] {
   const { ports, assignments, log } = round;

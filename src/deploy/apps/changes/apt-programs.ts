@@ -5,13 +5,13 @@ import type { HookEnd, HookRun } from '../../ports.ts';
 import { type KnownPackage, packageLockWaitMsMax } from '../rules/index.ts';
 import { problemOfCommand, type Steps, type TaskRun } from './task-run.ts';
 
-export interface Obstacle {
+export interface AptObstacle {
   /** `locked` passes by waiting, and `failed` perhaps with fresh lists. Neither helps against `final`. */
   readonly kind: 'locked' | 'failed' | 'final';
   readonly message: string;
   readonly end?: HookEnd;
 }
-export type Attempt = Steps<Obstacle | null>;
+export type AptAttempt = Steps<AptObstacle | null>;
 
 /** For one program. apt resumes a download at the next try. */
 const timeoutMs = 3_600_000;
@@ -30,7 +30,7 @@ const environment = {
 export const updateLists = ['apt-get', 'update', '-q', '-o', 'APT::Update::Error-Mode=any'];
 
 /** apt's own time-out covers only one of the locks that unattended-upgrades takes. */
-export function* whenUnlocked(run: TaskRun, steps: () => Attempt): Attempt {
+export function* whenUnlocked(run: TaskRun, steps: () => AptAttempt): AptAttempt {
   for (let waitedMs = 0; ; waitedMs += lockPauseSeconds * 1_000) {
     const obstacle = yield* steps();
     if (obstacle?.kind !== 'locked') return obstacle;
@@ -49,7 +49,7 @@ export function* whenUnlocked(run: TaskRun, steps: () => Attempt): Attempt {
 export function* knownPackages(
   run: TaskRun,
   names: readonly string[],
-): Steps<readonly KnownPackage[] | Obstacle> {
+): Steps<readonly KnownPackage[] | AptObstacle> {
   if (names.length === 0) return [];
   const native = yield* askApt(run, ['dpkg', '--print-architecture']);
   if ('kind' in native) return native;
@@ -76,7 +76,7 @@ export function queryCommand(names: readonly string[]): readonly string[] {
 }
 
 /** Uses `dpkg --audit`, because a list of all packages could exceed the limit on captured output. */
-export function* unfinishedPackages(run: TaskRun): Steps<readonly string[] | Obstacle> {
+export function* unfinishedPackages(run: TaskRun): Steps<readonly string[] | AptObstacle> {
   const audit = yield* askApt(run, ['dpkg', '--audit'], 1);
   if ('kind' in audit) return audit;
   return [...new Set([...audit.output.matchAll(/^ ([a-z0-9]\S+)/gm)].map(([, name = '']) => name))];
@@ -87,7 +87,7 @@ export function* askApt(
   run: TaskRun,
   command: readonly string[],
   exitCodeMax = 0,
-): Steps<HookEnd | Obstacle> {
+): Steps<HookEnd | AptObstacle> {
   const end = yield* start(run, command, { isVerbatim: true });
   if ('kind' in end || (!end.timedOut && end.exitCode !== null && end.exitCode <= exitCodeMax)) return end;
   run.print(end.output);
@@ -95,7 +95,7 @@ export function* askApt(
 }
 
 /** Runs a program whose output is for people. */
-export function* act(run: TaskRun, command: readonly string[], input = ''): Attempt {
+export function* act(run: TaskRun, command: readonly string[], input = ''): AptAttempt {
   const end = yield* start(run, command, { usesProxy: true, stdin: new TextEncoder().encode(input) });
   if ('kind' in end) return end;
   const obstacle = obstacleOf(command, end);
@@ -107,14 +107,14 @@ function* start(
   run: TaskRun,
   command: readonly string[],
   options: Pick<Partial<HookRun>, 'isVerbatim' | 'usesProxy' | 'stdin'>,
-): Steps<HookEnd | Obstacle> {
+): Steps<HookEnd | AptObstacle> {
   const end = yield* run.execute({ command, environment, timeoutMs, ...options });
   if (!('kind' in end)) return end;
   const lacksApt = `this machine has no apt (${command[0]} is missing): install the programs in \`prepare\` instead`;
   return { kind: 'final', message: end.kind === 'not_found' ? lacksApt : end.message };
 }
 
-function obstacleOf([program, verb]: readonly string[], end: HookEnd): Obstacle | null {
+function obstacleOf([program, verb]: readonly string[], end: HookEnd): AptObstacle | null {
   const problem = problemOfCommand(end, timeoutMs);
   if (problem === null) return null;
   const lineOf = (pattern: RegExp) => pattern.exec(end.output)?.[0].trim();

@@ -3,7 +3,7 @@
 import { encodeBase64 } from '../../../node/protocol/index.ts';
 import type {
   ActionOutcome,
-  ChangeRequest,
+  AppChangeRequest,
   ComparedFile,
   CompareRequest,
   Comparison,
@@ -65,7 +65,7 @@ function* setUpMachine(run: TaskRun, isLastGood: boolean): Ending {
   return failed;
 }
 
-export function* runChange(run: TaskRun, request: ChangeRequest): Ending {
+export function* runChange(run: TaskRun, request: AppChangeRequest): Ending {
   // A definition in which only `confirm` differs counts as confirmed, but its health check is new.
   const refusal = request.isConfirmed && !request.skipsSteps ? null : yield* refuseGivenAway(run, 'render');
   if (refusal !== null) return refusal;

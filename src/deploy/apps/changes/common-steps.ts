@@ -1,7 +1,7 @@
 /** The steps that a change and an undo both take. */
 
 import { fewOf } from '../../../node/protocol/index.ts';
-import type { ChangeFailure, ChangeRequest, JournalEntry } from '../../ports.ts';
+import type { AppChangeRequest, ChangeFailure, JournalEntry } from '../../ports.ts';
 import {
   type AppValues,
   type HookNews,
@@ -12,7 +12,7 @@ import {
 import { type Drafted, draftAll } from './drafts.ts';
 import { droppedFiles, type RemovableFile } from './dropped-files.ts';
 import { remarkedFilesMax } from './placing.ts';
-import { type DraftOptions, draftCopies } from './source-files.ts';
+import { draftCopies, type SourceDraftOptions } from './source-files.ts';
 import { saveOriginals } from './source-store.ts';
 import type { Ending, Steps, TaskProgress, TaskRun } from './task-run.ts';
 import { enableUnit } from './unit-enablement.ts';
@@ -22,7 +22,7 @@ export function* draftFiles(
   run: TaskRun,
   values: AppValues,
   stamp: string | null,
-  options: DraftOptions,
+  options: SourceDraftOptions,
 ): Steps<Drafted[] | ChangeFailure> {
   const drafts: Drafted[][] = [];
   for (const render of run.definition.render.filter(({ target }) => !options.skipped?.has(target))) {
@@ -75,7 +75,7 @@ export function newsOfRun(run: TaskRun, asked: Omit<HookNews, 'app'>, open: Jour
 
 export function isAnyStepDue(
   run: TaskRun,
-  operation: ChangeRequest['operation'],
+  operation: AppChangeRequest['operation'],
   progress: StepProgress,
 ): boolean {
   const steps = operationSteps(run.definition, operation);

@@ -1,7 +1,7 @@
 /** The checks of `owner` that need a source's list of files. The others are in `helper/trusted-paths.ts`. */
 
 import type { Manifest } from '../../files/rules/manifest.ts';
-import type { ChangeFailure, ChangeRequest } from '../../ports.ts';
+import type { AppChangeRequest, ChangeFailure } from '../../ports.ts';
 import {
   type AppRender,
   chownPrepare,
@@ -27,7 +27,7 @@ export function* refuseGivenAway(run: TaskRun, step: 'prepare' | 'render'): Endi
 }
 
 /** A new definition must not give its files to an earlier `owner`. */
-export function refuseFormerOwners(run: TaskRun, { isConfirmed }: ChangeRequest): ChangeFailure | null {
+export function refuseFormerOwners(run: TaskRun, { isConfirmed }: AppChangeRequest): ChangeFailure | null {
   for (const copy of isConfirmed ? [] : (run.copied?.values() ?? [])) {
     const former = formerOwnerAbove(run, copy);
     if (former === undefined) continue;

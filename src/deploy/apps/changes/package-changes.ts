@@ -22,7 +22,13 @@ import {
 import { act, askApt, knownPackages, updateLists, whenUnlocked } from './apt-programs.ts';
 import { amendNote, openChange, readNote } from './package-note.ts';
 import { installAll, installListed, withListed } from './package-steps.ts';
-import { keepAptWorking, listPath, type Problem, putList, resolveConflicts } from './source-lists.ts';
+import {
+  keepAptWorking,
+  listPath,
+  putList,
+  resolveConflicts,
+  type SourceListFailure,
+} from './source-lists.ts';
 import { recordOfCopies } from './source-store.ts';
 import type { Ending, Steps, TaskRun } from './task-run.ts';
 
@@ -235,7 +241,7 @@ function* answerDebconf(run: TaskRun): Ending {
   return failed('debconf', yield* whenUnlocked(run, () => act(run, ['debconf-set-selections', '-'], input)));
 }
 
-function* wantedList(run: TaskRun): Steps<string | undefined | Problem> {
+function* wantedList(run: TaskRun): Steps<string | undefined | SourceListFailure> {
   const { repositories } = run.definition;
   if (repositories === undefined) return undefined;
   const asked = yield* askApt(run, ['/bin/sh', '-c', '. /etc/os-release; printf %s "$VERSION_CODENAME"']);
@@ -249,7 +255,7 @@ function* wantedList(run: TaskRun): Steps<string | undefined | Problem> {
  * apt reads the list together with the machine's own, and fetches from it alone: another source that is down
  * must not fail this one.
  */
-function* tryList(run: TaskRun, path: string): Steps<Problem | null> {
+function* tryList(run: TaskRun, path: string): Steps<SourceListFailure | null> {
   const unread = yield* resolveConflicts(run);
   if (unread !== null) return unread;
   const alone = [`Dir::Etc::sourcelist=${path}`, 'Dir::Etc::sourceparts=-', 'APT::Get::List-Cleanup=false'];
@@ -258,6 +264,6 @@ function* tryList(run: TaskRun, path: string): Steps<Problem | null> {
   );
 }
 
-function failed(field: string, problem: Problem | null): ChangeFailure | null {
+function failed(field: string, problem: SourceListFailure | null): ChangeFailure | null {
   return problem && { step: 'prepare', message: `${field}: ${problem.message}` };
 }

@@ -24,12 +24,12 @@ import {
   withoutArchitecture,
 } from '../rules/index.ts';
 import {
-  type Attempt,
+  type AptAttempt,
+  type AptObstacle,
   act,
   askApt,
   errorCharactersMax,
   knownPackages,
-  type Obstacle,
   unfinishedPackages,
   updateLists,
   whenUnlocked,
@@ -156,13 +156,13 @@ function* readCarried(
 /** `rebuilt` are installed again although dpkg has their version. */
 export function* installAll(job: Installation, rebuilt: readonly WantedPackage[] = []): Ending {
   const { run } = job;
-  function* steps(): Attempt {
+  function* steps(): AptAttempt {
     const first = yield* attempt(job);
     if (rebuilt.length === 0 || (first !== null && first.kind !== 'failed')) return first;
     return (yield* install(job, rebuilt, ['--reinstall'])) ?? (yield* attempt(job));
   }
   let obstacle = yield* whenUnlocked(run, steps);
-  let stale: Obstacle | null = null;
+  let stale: AptObstacle | null = null;
   if (obstacle?.kind === 'failed') {
     // One unreachable apt source must not block the packages of the other sources.
     stale = yield* whenUnlocked(run, () => act(run, updateLists));
@@ -176,13 +176,13 @@ export function* installAll(job: Installation, rebuilt: readonly WantedPackage[]
   return { step: 'prepare', message: `packages: ${obstacle.message}${cause}` };
 }
 
-function* attempt(job: Installation): Attempt {
+function* attempt(job: Installation): AptAttempt {
   const { run, wanted } = job;
   const before = yield* survey(run, wanted);
   if ('kind' in before) return before;
   const unfinished = yield* unfinishedPackages(run);
   if ('kind' in unfinished) return unfinished;
-  let obstacle: Obstacle | null;
+  let obstacle: AptObstacle | null;
   if (before.due.length === 0) {
     // A power cut may have left only triggers to run.
     obstacle = unfinished.length === 0 ? null : yield* act(run, configurePending);
@@ -203,7 +203,7 @@ function* attempt(job: Installation): Attempt {
 }
 
 /** A power cut leaves packages unconfigured or half installed, although their programs may be there. */
-function* finishInterrupted(job: Installation, unfinished: readonly string[]): Attempt {
+function* finishInterrupted(job: Installation, unfinished: readonly string[]): AptAttempt {
   const { run, wanted } = job;
   // Also without unfinished packages: apt refuses to work while dpkg's journal has entries.
   const unconfigured = yield* runDpkg(job, configurePending);
@@ -220,7 +220,7 @@ function* finishInterrupted(job: Installation, unfinished: readonly string[]): A
   return yield* install(job, broken, ['--fix-broken', '--reinstall']);
 }
 
-function* installDue(job: Installation): Attempt {
+function* installDue(job: Installation): AptAttempt {
   const { run, wanted } = job;
   const found = yield* survey(run, wanted);
   if ('kind' in found) return found;
@@ -239,7 +239,7 @@ function* installDue(job: Installation): Attempt {
 }
 
 /** Removes nothing before the download is complete, so that a site without its mirror keeps what it has. */
-function* install(job: Installation, due: readonly WantedPackage[], further: readonly string[]): Attempt {
+function* install(job: Installation, due: readonly WantedPackage[], further: readonly string[]): AptAttempt {
   const { run, wanted } = job;
   const command = (...options: readonly string[]) => [
     ...['apt-get', 'install', '-y', '-q', ...installOptions, ...options],
@@ -248,7 +248,7 @@ function* install(job: Installation, due: readonly WantedPackage[], further: rea
     ...due.map(({ entry }) => entry),
   ];
   let planned = '';
-  function* simulate(): Attempt {
+  function* simulate(): AptAttempt {
     const plan = yield* askApt(run, command('--simulate'));
     if ('kind' in plan) return plan;
     planned = plan.output;
@@ -266,7 +266,7 @@ function* install(job: Installation, due: readonly WantedPackage[], further: rea
 }
 
 /** As with files, an unconfirmed change before this one has the versions that count. */
-function notePlan({ run, wanted, isChange }: Installation, plan: string): Obstacle | null {
+function notePlan({ run, wanted, isChange }: Installation, plan: string): AptObstacle | null {
   if (isChange !== true) return null;
   const open = openChange(run);
   const earlier = new Map(open.earlier.map((one) => [one.name, one]));
@@ -285,7 +285,7 @@ function notePlan({ run, wanted, isChange }: Installation, plan: string): Obstac
 /**
  * Runs a program that unpacks or configures. A package that was broken before the change is not its fault.
  */
-function* runDpkg(job: Installation, command: readonly string[]): Attempt {
+function* runDpkg(job: Installation, command: readonly string[]): AptAttempt {
   const { run, isChange } = job;
   const obstacle = yield* act(run, command);
   if (obstacle?.kind !== 'locked') yield* keepAptWorking(run);
@@ -334,7 +334,7 @@ function planProblem(
 function* survey(
   run: TaskRun,
   wanted: readonly WantedPackage[],
-): Steps<{ readonly known: readonly KnownPackage[]; readonly due: readonly WantedPackage[] } | Obstacle> {
+): Steps<{ readonly known: readonly KnownPackage[]; readonly due: readonly WantedPackage[] } | AptObstacle> {
   const names = wanted.map(({ name }) => name);
   const known = yield* knownPackages(run, names);
   return 'kind' in known

@@ -1,6 +1,6 @@
 /** The order of a change: render, check, journal, replace, check, tell the app. */
 
-import type { ChangeFailure, ChangeRequest, EarlierFile, EarlierUnit, JournalEntry } from '../../ports.ts';
+import type { AppChangeRequest, ChangeFailure, EarlierFile, EarlierUnit, JournalEntry } from '../../ports.ts';
 import { type HookNews, hasSameValues, isStoppableUnitFile, isTemporary } from '../rules/index.ts';
 import { putBack } from './bring-back.ts';
 import {
@@ -54,7 +54,7 @@ interface Plan extends CheckedChange {
   readonly isServiceBack: boolean | undefined;
 }
 
-export function* putInForce(run: TaskRun, request: ChangeRequest): Ending {
+export function* putInForce(run: TaskRun, request: AppChangeRequest): Ending {
   const plan = yield* planChange(run, request);
   if ('step' in plan) return plan;
   if (!isAnyStepDue(run, request.operation, plan.progress)) return yield* keepInPlace(run, plan);
@@ -66,7 +66,7 @@ export function* putInForce(run: TaskRun, request: ChangeRequest): Ending {
   return (yield* replaceAllOrNone(run, plan, rechecks)) ?? (yield* tellApp(run, plan, untoldStart));
 }
 
-function* planChange(run: TaskRun, request: ChangeRequest): Steps<Plan | ChangeFailure> {
+function* planChange(run: TaskRun, request: AppChangeRequest): Steps<Plan | ChangeFailure> {
   const { definition, values, operation, reason, stamp } = request;
   const replacesEdits = reason === 'run' && request.isNewlySigned !== true;
   const drafts = yield* draftFiles(run, values, stamp, { replacesEdits });

@@ -108,7 +108,7 @@ function copiesOf(run: TaskRun, render: AppRender): readonly Copy[] {
   return [...(run.copied?.values() ?? [])].filter((copy) => copy.render === render);
 }
 
-export interface DraftOptions {
+export interface SourceDraftOptions {
   readonly skipped?: ReadonlySet<string>;
   /** Also with `on_drift: report`. */
   readonly replacesEdits?: boolean;
@@ -121,7 +121,7 @@ export interface DraftOptions {
 export function* draftCopies(
   run: TaskRun,
   render: AppRender,
-  { skipped, replacesEdits = false }: DraftOptions,
+  { skipped, replacesEdits = false }: SourceDraftOptions,
 ): Steps<Drafted[] | ChangeFailure> {
   const { check, ...unchecked } = render;
   const copies = copiesOf(run, render);

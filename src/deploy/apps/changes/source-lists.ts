@@ -8,11 +8,11 @@
  */
 import type { PackageNote } from '../../ports.ts';
 import { entriesOfList, sourceName, withoutSources } from '../rules/index.ts';
-import { askApt, type Obstacle } from './apt-programs.ts';
+import { type AptObstacle, askApt } from './apt-programs.ts';
 import { amendNote, readNote } from './package-note.ts';
 import { outcomeOfAction, type Steps, type TaskRun } from './task-run.ts';
 
-export type Problem = { readonly message: string };
+export type SourceListFailure = { readonly message: string };
 
 /** An app whose list has a certain source. */
 interface Holder {
@@ -29,7 +29,7 @@ const conflictPattern = /Conflicting values set for option (\S+) regarding sourc
 /** apt names one conflict at a time. */
 const conflictsMax = 64;
 
-export function* listPath(run: TaskRun, app = run.app): Steps<string | Problem> {
+export function* listPath(run: TaskRun, app = run.app): Steps<string | SourceListFailure> {
   const asked = yield* askApt(run, ['apt-config', 'shell', 'parts', 'Dir::Etc::sourceparts/d']);
   if ('kind' in asked) return asked;
   const directory = /^parts='(.+\/)'$/m.exec(asked.output)?.[1];
@@ -39,7 +39,11 @@ export function* listPath(run: TaskRun, app = run.app): Steps<string | Problem> 
 }
 
 /** Writes the app's list without the sources that have given way. An empty or undefined text deletes it. */
-export function* putList(run: TaskRun, path: string, text: string | undefined): Steps<Problem | null> {
+export function* putList(
+  run: TaskRun,
+  path: string,
+  text: string | undefined,
+): Steps<SourceListFailure | null> {
   const { yieldedSources = [] } = readNote(run);
   if (!text || yieldedSources.length === 0) return yield* writeList(run, path, text);
   const format = ['--format', '$(REPO_URI) $(RELEASE)', 'Created-By: Packages'];
@@ -64,7 +68,7 @@ export function* keepAptWorking(run: TaskRun): Steps<void> {
  * Lets apt read all sources, and takes out the entries of apps that conflict. Returns why apt still cannot
  * read them.
  */
-export function* resolveConflicts(run: TaskRun): Steps<Problem | null> {
+export function* resolveConflicts(run: TaskRun): Steps<SourceListFailure | null> {
   for (let count = 0; ; count += 1) {
     const read = yield* askApt(run, ['apt-get', 'update', '--print-uris']);
     if (!('kind' in read)) return null;
@@ -73,7 +77,7 @@ export function* resolveConflicts(run: TaskRun): Steps<Problem | null> {
   }
 }
 
-function* giveWay(run: TaskRun, refusal: Obstacle): Steps<Problem | null> {
+function* giveWay(run: TaskRun, refusal: AptObstacle): Steps<SourceListFailure | null> {
   const [, option, url, suite] = conflictPattern.exec(refusal.end?.output ?? '') ?? [];
   if (url === undefined) return refusal;
   const source = sourceName(`${url} ${suite}`);
@@ -101,7 +105,7 @@ function firstToYield(run: TaskRun, holders: readonly Holder[]): Holder | undefi
   return holders.find(({ app }) => app === run.app) ?? holders[0];
 }
 
-function* holdersOf(run: TaskRun, source: string): Steps<readonly Holder[] | Problem> {
+function* holdersOf(run: TaskRun, source: string): Steps<readonly Holder[] | SourceListFailure> {
   const holders: Holder[] = [];
   for (const app of appsWithLists(run)) {
     const path = yield* listPath(run, app);
@@ -121,7 +125,7 @@ function appsWithLists(run: TaskRun): readonly string[] {
   return apps.filter((app) => readNote(run, app).sourceList !== undefined);
 }
 
-function* writeList(run: TaskRun, target: string, text: string | undefined): Steps<Problem | null> {
+function* writeList(run: TaskRun, target: string, text: string | undefined): Steps<SourceListFailure | null> {
   const content = text ? { bytes: new TextEncoder().encode(text), mode: 0o644 } : null;
   const found = yield* outcomeOfAction(run.parts.actions.readFile, target);
   if (!found.ok) return found.failure;

@@ -2,6 +2,7 @@
  * The file in which root lists the keys whose signed apps this machine runs, and the signed definitions that
  * replace it.
  */
+
 import { basename, resolve } from 'node:path';
 import {
   type AppSigners,
@@ -10,7 +11,7 @@ import {
   signedListProblem,
 } from '../../../node/protocol/index.ts';
 import { isCode, readTextFile } from '../../../support/files/index.ts';
-import type { Environment } from '../host/hook-environment.ts';
+import type { Environment } from '../../../support/text/index.ts';
 import { type AppDefinition, type AppRender, appSignersName } from '../rules/index.ts';
 
 export const appSignersBytesMax = 65_536;

@@ -11,15 +11,15 @@ import {
   sourceAdvice,
 } from '../../../node/protocol/index.ts';
 import { fileReason, readTextFile } from '../../../support/files/index.ts';
+import type { Environment } from '../../../support/text/index.ts';
 import { hasKeyMaterial, withoutCodeFence } from '../../../support/text/index.ts';
 import { describeProblems } from '../../../support/text/yaml/index.ts';
 import { pinOfSource, type SourcePin } from '../../files/rules/source-pins.ts';
-import type { Environment } from '../host/hook-environment.ts';
 import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from '../rules/index.ts';
 import { writtenListProblem } from './app-signers.ts';
 import { assignedDefinition } from './assigned-definitions.ts';
 import { parseDefinitionFile } from './definition-file.ts';
-import { type SignatureRefusal, verifySignedApp } from './ssh-signatures.ts';
+import { type SshSignatureRefusal, verifySignedApp } from './ssh-signatures.ts';
 import { templateProblem } from './template.ts';
 import { anchorTemplates, templateFileDoubts, withKeysInside } from './template-files.ts';
 
@@ -97,7 +97,7 @@ export async function checkAppValue(
   param: string | null,
   value: string,
   environment: Environment,
-): Promise<Result<SignedApp, SignatureRefusal>> {
+): Promise<Result<SignedApp, SshSignatureRefusal>> {
   const verified = await verifySignedApp(value, 'any', environment);
   if (!verified.ok) return verified;
   const parsed = assignedDefinition(value);

@@ -6,9 +6,9 @@ import {
   bracesHint,
   everyPart,
   lineAt,
-  type Section,
   shownInProblem,
   type Template,
+  type TemplateSection,
 } from './template-syntax.ts';
 
 interface TemplateDoubt {
@@ -25,7 +25,7 @@ export const jinjaBlock =
   /\{%[-+]?\s{0,9}(?:end)?(?:if|elif|else|for|set|include|import|from|extends|block|macro|raw|filter|with|unless)\b[^%]{0,200}(?:%\})?|\{#-? [^\n]{0,200}#\}/g;
 
 export function templateDoubts(template: Template, params: readonly AppParam[]): readonly TemplateDoubt[] {
-  const looksLikeFlag = ({ reads, name }: Section) =>
+  const looksLikeFlag = ({ reads, name }: TemplateSection) =>
     reads === 'param' && params.some((param) => param.name === name && isFlagParam(param));
   return [
     ...jinjaDoubts(template, params),
@@ -35,7 +35,7 @@ export function templateDoubts(template: Template, params: readonly AppParam[]):
 
 export function switchDoubt(
   { source }: Template,
-  { at, shown, written, isInverted }: Section,
+  { at, shown, written, isInverted }: TemplateSection,
 ): TemplateDoubt {
   const flag = `{{${isInverted ? '^' : '#'}${shownInProblem(written)}?}}…{{/${shownInProblem(written)}?}}`;
   const effect = isInverted ? 'is left out' : 'appears';

@@ -11,13 +11,13 @@ import Mustache from 'mustache';
 import {
   bytesHelperName,
   errorText,
-  type Helper,
   helperNames,
   helpers,
   memberLabelName,
   nameInFile,
   plainHelper,
   printable,
+  type QuotingHelper,
 } from '../../../node/protocol/index.ts';
 import type { Result } from '../../../node/protocol/types.ts';
 import { withHint } from '../../../support/text/index.ts';
@@ -33,16 +33,17 @@ export interface TemplateProblem {
 
 export interface Template {
   readonly source: string;
-  readonly parts: readonly Part[];
+  readonly parts: readonly TemplatePart[];
   readonly wantsCrlf: boolean;
   /**
    * The sections that only ask for a value. A section that also writes the value is meant for `0` and `no`
    * too.
    */
-  readonly conditions: ReadonlySet<Section>;
+  readonly conditions: ReadonlySet<TemplateSection>;
 }
 
-export type Part = { readonly is: 'text'; readonly at: number; readonly text: string } | ValueTag | Section;
+export type TemplatePart =
+  { readonly is: 'text'; readonly at: number; readonly text: string } | ValueTag | TemplateSection;
 
 export interface Tag {
   /** The offset in the template. */
@@ -59,18 +60,18 @@ export interface Tag {
 
 export interface ValueTag extends Tag {
   readonly is: 'value';
-  readonly helper: Helper | typeof bytesHelperName;
+  readonly helper: QuotingHelper | typeof bytesHelperName;
   /** `{{{name}}}`. */
   readonly isRaw: boolean;
 }
 
-export interface Section extends Tag {
+export interface TemplateSection extends Tag {
   readonly is: 'section';
   /** `{{^name}}`. */
   readonly isInverted: boolean;
   /** `{{#name?}}`. */
   readonly isFlag: boolean;
-  readonly parts: readonly Part[];
+  readonly parts: readonly TemplatePart[];
   /** What the section's own tags read of an item. Empty unless the section may repeat. */
   readonly itemReads: ReadonlySet<Tag['reads']>;
 }
@@ -99,7 +100,7 @@ export const bracesHint =
   'To keep the braces of another program, begin the template with {{=<% %>=}} and write params as <% name %>';
 
 /** Thrown only inside `attempt`: a template is walked in many small steps. */
-export class Problem extends Error {
+export class TemplateError extends Error {
   readonly kind: TemplateProblem['kind'];
   readonly at: number;
   constructor(kind: TemplateProblem['kind'], at: number, message: string) {
@@ -110,7 +111,7 @@ export class Problem extends Error {
 }
 
 /** A tag that is no tag of this app, and may be meant for another program. */
-class ForeignTag extends Problem {
+class ForeignTag extends TemplateError {
   constructor(at: number, message: string) {
     super('template', at, message);
   }
@@ -130,7 +131,7 @@ export function attempt<Value>(source: string, act: () => Value): Result<Value, 
   try {
     return { ok: true, value: act() };
   } catch (error) {
-    if (!(error instanceof Problem)) throw error;
+    if (!(error instanceof TemplateError)) throw error;
     const isHinted = error instanceof ForeignTag && !source.includes('{{=');
     const message = isHinted ? `${error.message.replace(/[^?]$/, '$&.')} ${bracesHint}` : error.message;
     return { ok: false, reason: { kind: error.kind, line: lineAt(source, error.at), message } };
@@ -142,13 +143,13 @@ export function lineAt(source: string, at: number): number {
 }
 
 /** All parts, those inside sections included. */
-export function everyPart(parts: readonly Part[]): readonly Part[] {
+export function everyPart(parts: readonly TemplatePart[]): readonly TemplatePart[] {
   return parts.flatMap((part) => (part.is === 'section' ? [part, ...everyPart(part.parts)] : [part]));
 }
 
-function conditionsIn(parts: readonly Part[]): readonly Section[] {
+function conditionsIn(parts: readonly TemplatePart[]): readonly TemplateSection[] {
   const sections = everyPart(parts).filter((part) => part.is === 'section');
-  const writesValue = ({ written, parts: inner, itemReads }: Section) =>
+  const writesValue = ({ written, parts: inner, itemReads }: TemplateSection) =>
     itemReads.has('item') || everyPart(inner).some((part) => part.is === 'value' && part.written === written);
   const written = new Set(sections.filter(writesValue).map((section) => section.written));
   return sections.filter(
@@ -181,8 +182,8 @@ function syntaxProblem(reason: string): string {
   return 'a tag has no end: the closing braces are missing, }}, or }}} after {{{';
 }
 
-function partsOf(tokens: readonly Token[], scope: Scope): readonly Part[] {
-  return tokens.flatMap((token): Part[] => {
+function partsOf(tokens: readonly Token[], scope: Scope): readonly TemplatePart[] {
+  return tokens.flatMap((token): TemplatePart[] => {
     const [kind, text, at, , inner] = token;
     if (kind === 'text') return [{ is: 'text', at, text }];
     if (kind === '!' || kind === '=') return [];
@@ -214,23 +215,31 @@ function helperNamed(name: string): ValueTag['helper'] | undefined {
   return Object.hasOwn(helpers, name) ? helpers[name] : undefined;
 }
 
-function sectionOf(token: Token, inner: readonly Token[], scope: Scope): Section {
+function sectionOf(token: Token, inner: readonly Token[], scope: Scope): TemplateSection {
   const [kind, content, at] = token;
   const [isInverted, isFlag] = [kind === '^', content.endsWith('?')];
   const tag = tagOf(token, isFlag ? content.slice(0, -1) : content, scope);
   if (scope.depth >= templateDepthMax)
-    throw new Problem('template', at, `${tag.shown}: sections are nested more than ${templateDepthMax} deep`);
+    throw new TemplateError(
+      'template',
+      at,
+      `${tag.shown}: sections are nested more than ${templateDepthMax} deep`,
+    );
   const section = { is: 'section', ...tag, isInverted, isFlag } as const;
   const isInList = scope.isInList || mayRepeat(section);
   const parts = partsOf(inner, { ...scope, depth: scope.depth + 1, isInList });
   return { ...section, parts, itemReads: new Set(mayRepeat(section) ? itemReadsOf(parts) : []) };
 }
 
-function mayRepeat({ isInverted, isFlag, reads }: Pick<Section, 'isInverted' | 'isFlag' | 'reads'>): boolean {
+function mayRepeat({
+  isInverted,
+  isFlag,
+  reads,
+}: Pick<TemplateSection, 'isInverted' | 'isFlag' | 'reads'>): boolean {
   return !isInverted && !isFlag && reads !== 'last';
 }
 
-function itemReadsOf(parts: readonly Part[]): readonly Tag['reads'][] {
+function itemReadsOf(parts: readonly TemplatePart[]): readonly Tag['reads'][] {
   return parts.flatMap((part) => {
     if (part.is === 'text') return [];
     const inner = part.is === 'section' && !mayRepeat(part) ? itemReadsOf(part.parts) : [];
@@ -250,7 +259,7 @@ function tagOf(token: Token, written: string, { params, isInList }: Scope): Tag 
   const name = /^[a-z_]/i.test(written) && !params.includes(written) ? nameInFile(written) : written;
   if (params.includes(name)) return { at, shown, reads, name, written };
   if (name === '%crlf')
-    throw new Problem('template', at, '{{%crlf}} must stand at the very beginning of the template');
+    throw new TemplateError('template', at, '{{%crlf}} must stand at the very beginning of the template');
   if (name === '') throw new ForeignTag(at, `${shown} names no param`);
   const problem = `${shown}: the app has no param ${shownInProblem(written)}${written === memberLabelName ? labelHint : ''}`;
   throw new ForeignTag(at, withHint(problem, name, params));

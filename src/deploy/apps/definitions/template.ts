@@ -13,14 +13,14 @@ import { withHint } from '../../../support/text/index.ts';
 import { type AppValues, renderedBytesMax } from '../rules/index.ts';
 import {
   attempt,
-  type Part,
-  Problem,
   readTemplate,
-  type Section,
   shownInProblem,
   type Tag,
   type Template,
+  TemplateError,
+  type TemplatePart,
   type TemplateProblem,
+  type TemplateSection,
   type ValueTag,
 } from './template-syntax.ts';
 
@@ -36,7 +36,7 @@ export interface Rendered {
 
 export interface Filled {
   /** The sections that took a text such as `false` for a value, each with the param that has the text. */
-  readonly falseSections: ReadonlyMap<Section, string>;
+  readonly falseSections: ReadonlyMap<TemplateSection, string>;
   /** Joins the file's content, which a check of many members does not need. */
   content(): Omit<Rendered, 'named'>;
 }
@@ -83,7 +83,7 @@ export function fillTemplate(
 }
 
 /** `lists`: the params of the repeating sections around the parts, the innermost last. */
-export function namesIn(parts: readonly Part[], lists: readonly string[]): readonly string[] {
+export function namesIn(parts: readonly TemplatePart[], lists: readonly string[]): readonly string[] {
   return parts.flatMap((part) => {
     if (part.is === 'text') return [];
     if (part.is === 'value') return part.reads === 'param' ? [part.name] : lists;
@@ -110,13 +110,13 @@ interface Item extends Found {
 }
 
 class Writer implements Filled {
-  readonly #conditions: ReadonlySet<Section>;
+  readonly #conditions: ReadonlySet<TemplateSection>;
   readonly #values: AppValues;
   readonly #masked: readonly string[];
   readonly #withLineEnds: (text: string) => string;
   readonly #parts: (string | Uint8Array)[] = [];
   readonly #used = new Set<string>();
-  readonly falseSections = new Map<Section, string>();
+  readonly falseSections = new Map<TemplateSection, string>();
   #characters = 0;
   #work = 0;
 
@@ -139,7 +139,7 @@ class Writer implements Filled {
     return { ...filled, bytes: Uint8Array.from(bytes) };
   }
 
-  write(parts: readonly Part[], item: Item | null): void {
+  write(parts: readonly TemplatePart[], item: Item | null): void {
     for (const part of parts) {
       this.#spend(1, part.at);
       if (part.is === 'text') this.#push(this.#withLineEnds(part.text), part.at);
@@ -148,7 +148,7 @@ class Writer implements Filled {
     }
   }
 
-  #section(section: Section, outer: Item | null): void {
+  #section(section: TemplateSection, outer: Item | null): void {
     const { value, param } = this.#find(section, outer);
     const text = textOf(value);
     this.#spend(typeof value === 'object' ? text.length : 0, section.at);
@@ -224,14 +224,18 @@ class Writer implements Filled {
   #spend(work: number, at: number): void {
     this.#work += work;
     if (this.#work > workMax)
-      throw new Problem('value', at, 'sections repeat too often: shorten the lists, or nest fewer of them');
+      throw new TemplateError(
+        'value',
+        at,
+        'sections repeat too often: shorten the lists, or nest fewer of them',
+      );
   }
 
   #push(part: string | Uint8Array, at: number): void {
     // A character has at least one byte: a bound on memory before there is a text to measure.
     this.#characters += part.length;
     if (this.#characters > renderedBytesMax)
-      throw new Problem('value', at, `the file would have more than ${renderedBytesMax} bytes`);
+      throw new TemplateError('value', at, `the file would have more than ${renderedBytesMax} bytes`);
     this.#parts.push(part);
   }
 }
@@ -247,7 +251,7 @@ function itemsOf(value: Json): readonly Json[] {
   return Array.isArray(value) ? value : [value];
 }
 
-function noValue(tag: Tag, item: Item | null): Problem {
+function noValue(tag: Tag, item: Item | null): TemplateError {
   const [name, written] = [shownInProblem(tag.name), shownInProblem(tag.written)];
   const remedy = `set one, or write {{#${written}}}…{{/${written}}} around what needs it`;
   if (tag.reads === 'param' || item === null) return refusal(tag, `${name} has no value: ${remedy}`);
@@ -256,7 +260,7 @@ function noValue(tag: Tag, item: Item | null): Problem {
   return refusal(tag, withHint(problem, tag.name, [...(item.fields?.keys() ?? [])].map(shownInProblem)));
 }
 
-function noRecord(tag: Tag, { line, param }: Item): Problem {
+function noRecord(tag: Tag, { line, param }: Item): TemplateError {
   const example = `{"${shownInProblem(tag.name)}": "…"}`;
   return refusal(
     tag,
@@ -264,6 +268,6 @@ function noRecord(tag: Tag, { line, param }: Item): Problem {
   );
 }
 
-function refusal({ at, shown }: Tag, problem: string): Problem {
-  return new Problem('value', at, `${shown}: ${problem}`);
+function refusal({ at, shown }: Tag, problem: string): TemplateError {
+  return new TemplateError('value', at, `${shown}: ${problem}`);
 }

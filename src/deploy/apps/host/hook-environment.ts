@@ -4,9 +4,9 @@
  */
 
 import { unescape as percentDecoded } from 'node:querystring';
+import type { Environment } from '../../../support/text/index.ts';
 import { searchPathDefault } from '../rules/index.ts';
 
-export type Environment = { readonly [name: string]: string | undefined };
 export type Variables = { readonly [name: string]: string };
 
 const passedOn = ['PATH', 'HOME', 'USER', 'LOGNAME', 'LANG', 'LC_ALL', 'TZ', 'TMPDIR'] as const;

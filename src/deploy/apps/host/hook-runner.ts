@@ -1,13 +1,9 @@
 /** The daemon's hook runner: child processes behind the port. */
+
 import type { Clock } from '../../../node/ports/index.ts';
+import type { Environment } from '../../../support/text/index.ts';
 import type { HookHandler, HookRun, HookRunner } from '../../ports.ts';
-import {
-  type Environment,
-  proxySecrets,
-  proxyVariables,
-  scrubEnvironment,
-  type Variables,
-} from './hook-environment.ts';
+import { proxySecrets, proxyVariables, scrubEnvironment, type Variables } from './hook-environment.ts';
 import { memoryDirectoryDefault } from './hook-input-file.ts';
 import { HookProcess } from './hook-process.ts';
 import { killMarked, markOfRun, runVariable } from './leftover-processes.ts';

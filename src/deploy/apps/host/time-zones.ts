@@ -7,9 +7,9 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { orElse } from '../../../support/files/index.ts';
+import type { Environment } from '../../../support/text/index.ts';
 import { isTimeZone, utcOffsetMs } from '../../../support/text/index.ts';
 import { readZoneFile, readZoneRule, type UtcOffset } from '../rules/index.ts';
-import type { Environment } from './hook-environment.ts';
 
 const zonesDirectory = '/usr/share/zoneinfo';
 const zoneBytesMax = 65_536;

@@ -2,7 +2,7 @@
  * The steps of an app's worker: pure functions that turn context and event into a new context and messages.
  */
 
-import { changing, type Step, sending } from '../../../../machines/step.ts';
+import { type ChartStep, changing, sending } from '../../../../machines/step.ts';
 import type { Refusal } from '../../../node/protocol/types.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import { retryDelay } from './app-delays.ts';
@@ -16,7 +16,7 @@ import type {
   VerdictDone,
 } from './worker-context.ts';
 
-type AppStep = Step<AppContext, AppToApps>;
+type AppStep = ChartStep<AppContext, AppToApps>;
 type Of<Union, Type> = Extract<Union, { type: Type }>;
 
 /** After a failure, an undo or an interrupted installation waits for its back-off first. */

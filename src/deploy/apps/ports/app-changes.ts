@@ -78,7 +78,7 @@ export interface ChangeNews extends Pick<HookNews, 'window' | 'windowEnd'> {
   readonly skipsSteps?: boolean | undefined;
 }
 
-export interface ChangeRequest extends AppTask, ChangeNews {
+export interface AppChangeRequest extends AppTask, ChangeNews {
   readonly values: AppValues;
   readonly operation: 'install' | 'on_change';
   /** This machine has confirmed the definition before. */
@@ -253,7 +253,7 @@ export interface AppChanges {
   /**
    * For an app with `confirm`, the files from before stay in the journal until `confirm` accepts the change.
    */
-  change(request: ChangeRequest, handler: ChangeHandler): RunningTask;
+  change(request: AppChangeRequest, handler: ChangeHandler): RunningTask;
   /** Writes no file of the app. */
   compare(request: CompareRequest, done: (comparison: Comparison) => void): RunningTask;
   confirm(request: ConfirmRequest, handler: ChangeHandler): RunningTask;

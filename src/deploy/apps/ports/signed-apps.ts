@@ -24,7 +24,7 @@ export interface OfferRefusal {
 
 export type OfferAnswer = Result<AppDefinition, OfferRefusal>;
 
-export interface Offer {
+export interface SignedAppOffer {
   readonly app: string;
   /** The text and its signature, as the payload has them. */
   readonly value: string;
@@ -44,7 +44,7 @@ export interface Offer {
 /** The only way from the text in a payload to a definition. No method throws. */
 export interface DefinitionVerifier {
   /** Calls `done` once, never inside the call, and never after the returned cancel function. */
-  offer(offer: Offer, done: (answer: OfferAnswer) => void): () => void;
+  offer(offer: SignedAppOffer, done: (answer: OfferAnswer) => void): () => void;
   /**
    * The grove params that the text follows. It is not verified, so this serves only the leader's choice of a
    * trial's evidence.

@@ -1,6 +1,6 @@
 /** `app_offers` and `app_left_values`, and how far each signed app has followed its param. */
 
-import type { ParamRow } from '../../../node/ports/store.ts';
+import type { StoredParamRow } from '../../../node/ports/store.ts';
 import { appOfParam, memoized } from '../../../node/protocol/index.ts';
 import type { Writer } from '../../../node/store/database.ts';
 import { parseJson } from '../../../node/store/encoding.ts';
@@ -24,7 +24,7 @@ interface AssignmentSources {
 }
 
 /** The texts in the params of the kind `app`, without the empty ones. */
-export const assignedTexts = memoized((rows: readonly ParamRow[]): readonly AssignedText[] =>
+export const assignedTexts = memoized((rows: readonly StoredParamRow[]): readonly AssignedText[] =>
   rows.flatMap(({ name, value, version_seq: seq }) => {
     const app = value === '' ? null : appOfParam(name);
     return app === null ? [] : [{ app, value, seq }];

@@ -3,7 +3,7 @@
  * has come.
  */
 
-import type { ParamRow } from '../../../node/ports/store.ts';
+import type { StoredParamRow } from '../../../node/ports/store.ts';
 import { assert } from '../../../node/protocol/index.ts';
 import type { Writer } from '../../../node/store/database.ts';
 import { bytesToUuid } from '../../../node/store/encoding.ts';
@@ -38,7 +38,7 @@ function followedColumn(column: 'name' | 'version_seq'): string {
 
 // g[impl healing.followed-values]
 /** `verified` gives a param as it was projected from the payload. */
-export function mappingsTable(durable: Writer, verified: (name: string) => ParamRow | undefined) {
+export function mappingsTable(durable: Writer, verified: (name: string) => StoredParamRow | undefined) {
   const remove = durable.prepare(removeSql);
   const clear = durable.prepare(
     'UPDATE grove_mapping_progress SET applied_seq = NULL, pending_seq = NULL, misfit = NULL',

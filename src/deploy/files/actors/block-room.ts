@@ -6,7 +6,7 @@ import type { Needs } from '../../actors/resources.ts';
 import type { FetchInput } from '../machine/fetch-machine.ts';
 import type { FetchEvent } from '../machine/file-events.ts';
 import { sumOfSizes } from '../rules/manifest.ts';
-import type { Holding } from './holding.ts';
+import type { SourceHolding } from './holding.ts';
 import { placingBytes } from './placing.ts';
 
 type RoomNeeds = Needs<'sources' | 'earlierSources', 'blocks' | 'store'>;
@@ -33,7 +33,7 @@ export function checkRoomActor(needs: RoomNeeds) {
  * The bytes by which the disk is too small for this source beside the running fetches, after unneeded blocks
  * have gone.
  */
-export function missingRoom(needs: RoomNeeds, life: LifeNotice, holding: Holding): number {
+export function missingRoom(needs: RoomNeeds, life: LifeNotice, holding: SourceHolding): number {
   const { ports } = needs;
   // The manifest may use the node's reserved space, because only the manifest tells how many bytes are
   // missing.
@@ -48,7 +48,7 @@ export function missingRoom(needs: RoomNeeds, life: LifeNotice, holding: Holding
  * The lacking blocks of this and the running fetches, and all that the apps which wait for one of them will
  * fetch and place.
  */
-function bytesToCome({ sources: { holdings, placings } }: RoomNeeds, holding: Holding): number {
+function bytesToCome({ sources: { holdings, placings } }: RoomNeeds, holding: SourceHolding): number {
   const running = [...holdings.values()].filter(
     (other) => other === holding || (other.progressMs !== null && other.obstacle?.kind !== 'no-room'),
   );

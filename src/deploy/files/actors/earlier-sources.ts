@@ -11,7 +11,7 @@ import { basesBetween, predecessorOf } from '../rules/delta-bases.ts';
 import { type HeldSource, withUses } from '../rules/held-sources.ts';
 import { blocksOfSource, type Manifest, type ObjectRef, readManifest } from '../rules/manifest.ts';
 import type { AppSource } from '../rules/source-pins.ts';
-import type { Holding } from './holding.ts';
+import type { SourceHolding } from './holding.ts';
 import type { NodeSources } from './node-sources.ts';
 
 /** The sources that this node has had whole. Their objects are the bases of deltas. */
@@ -37,7 +37,7 @@ export class EarlierSources {
   /** Null until the note is read. */
   #held: readonly HeldSource[] | null = null;
   /** For the running fetches. */
-  readonly #pairings = new Map<Holding, Pairing>();
+  readonly #pairings = new Map<SourceHolding, Pairing>();
 
   constructor(ports: Pick<DeployPorts, 'store' | 'blocks'>, sources: NodeSources) {
     this.#ports = ports;
@@ -78,7 +78,7 @@ export class EarlierSources {
    * The hashes of the stored objects that probably resemble the missing object. For a block of a large file,
    * returns a function that searches for them.
    */
-  basesOf(holding: Holding, { sha256 }: ObjectRef): readonly string[] | SearchBases {
+  basesOf(holding: SourceHolding, { sha256 }: ObjectRef): readonly string[] | SearchBases {
     const known = this.#pairings.get(holding);
     const { manifest } = holding;
     const pairing = known?.manifest === manifest ? known : { manifest, basesOf: this.#pair(holding) };
@@ -86,7 +86,7 @@ export class EarlierSources {
     return pairing.basesOf(sha256);
   }
 
-  #pair({ source, manifest }: Holding): Pairing['basesOf'] {
+  #pair({ source, manifest }: SourceHolding): Pairing['basesOf'] {
     const isStored = (object: ObjectRef) => this.#ports.blocks.has(object);
     const storedHashes = (bases: readonly ObjectRef[]) => bases.filter(isStored).map(({ sha256 }) => sha256);
     const named = this.#named.find(({ sha256 }) => sha256 === source.sha256);

@@ -12,11 +12,11 @@ import type { FetchStranded } from '../../../../machines/dial/dial-events.ts';
 import { dialLoopName, sendFrom } from '../../../../machines/index.ts';
 import { nextHopOf } from '../../../node/protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
-import type { FetchInput, PeerInput, RestInput, SeekInput } from '../machine/fetch-machine.ts';
+import type { FetchInput, PeerFetchInput, RestInput, SeekInput } from '../machine/fetch-machine.ts';
 import type { FetchEvent } from '../machine/file-events.ts';
 import { type FileAnswer, relayHopsMax, relayMark } from '../rules/file-frames.ts';
-import type { Question } from './file-links.ts';
-import type { Holding } from './holding.ts';
+import type { FileQuestion } from './file-links.ts';
+import type { SourceHolding } from './holding.ts';
 
 type FindNeeds = Needs<'sources' | 'fileLinks', 'clock' | 'signer'>;
 
@@ -81,7 +81,7 @@ export function seekHolderActor({ sources, fileLinks, ports }: FindNeeds) {
 }
 
 export function askPeerActor({ sources, fileLinks, ports }: FindNeeds) {
-  return callbackActor<EventObject, PeerInput>(({ input: { source, peer }, sendBack, inbox }) => {
+  return callbackActor<EventObject, PeerFetchInput>(({ input: { source, peer }, sendBack, inbox }) => {
     const holding = sources.fetched(source);
     const link = fileLinks.peers().get(peer);
     if (link === undefined) return sendBack({ type: 'peer.unlinked' } satisfies FetchEvent);
@@ -100,7 +100,7 @@ export function askPeerActor({ sources, fileLinks, ports }: FindNeeds) {
 
 /** Of two links to one peer, the other may be open already. */
 export function awaitPeerActor({ fileLinks }: FindNeeds) {
-  return callbackActor<EventObject, PeerInput>(({ input: { peer }, sendBack }) => {
+  return callbackActor<EventObject, PeerFetchInput>(({ input: { peer }, sendBack }) => {
     const tell = () => sendBack({ type: 'peer.linked' } satisfies FetchEvent);
     if (fileLinks.peers().has(peer)) tell();
     return fileLinks.opened.add((linked) => {
@@ -165,11 +165,11 @@ export function eventOfAnswer(answer: FileAnswer | null, ownFingerprint: string)
   return { type: isComing ? 'peer.fetches' : 'peer.failed' };
 }
 
-export function hopsOf({ isNeeded, relaying }: Holding): number {
+export function hopsOf({ isNeeded, relaying }: SourceHolding): number {
   return isNeeded ? relayHopsMax : (relaying?.hops ?? 0);
 }
 
-function questionOf(holding: Holding): Question {
+function questionOf(holding: SourceHolding): FileQuestion {
   const { sha256: object } = holding.next() ?? holding.source;
   return { source: holding.source.sha256, object, offset: 0, length: 0, hops: hopsOf(holding) };
 }

@@ -18,7 +18,7 @@ import { namedBatch, storeBatch } from '../rules/batches.ts';
 import { type ObjectRef, sumOfSizes } from '../rules/manifest.ts';
 import { unpackObject } from '../rules/packed-object.ts';
 import { missingRoom } from './block-room.ts';
-import type { Holding } from './holding.ts';
+import type { SourceHolding } from './holding.ts';
 import { UnfinishedObjects } from './unfinished-objects.ts';
 
 type UploadNeeds = Needs<'sources' | 'earlierSources', 'blocks' | 'store' | 'compressor'>;
@@ -45,7 +45,7 @@ export class Uploads implements SourceUploads {
    * Lasts from an upload's first round to its last. So an upload verifies each object once, and the next
    * upload finds new damage.
    */
-  readonly #secured = new WeakMap<Holding, Secured>();
+  readonly #secured = new WeakMap<SourceHolding, Secured>();
   readonly #needs: UploadNeeds;
   readonly #life: () => LifeNotice;
 
@@ -138,7 +138,7 @@ export class Uploads implements SourceUploads {
 
   /** Verifies and flushes the objects that the store has, and returns the others. */
   async #secure(
-    holding: Holding,
+    holding: SourceHolding,
     objects: readonly ObjectRef[],
     secured: Secured,
   ): Promise<Result<LackingObject[], Refusal>> {
@@ -158,7 +158,7 @@ export class Uploads implements SourceUploads {
     return { ok: true, value: lacking };
   }
 
-  #withProgress(holding: Holding, object: ObjectRef): LackingObject {
+  #withProgress(holding: SourceHolding, object: ObjectRef): LackingObject {
     const begun = this.#unfinished.formsOf(holding.source.sha256, object.sha256).at(-1);
     const { tag, parts, filledBytes: offset = 0 } = begun ?? {};
     if (parts !== undefined) return { ...object, offset: 0, batch: { parts, tag, offset } };
@@ -166,7 +166,7 @@ export class Uploads implements SourceUploads {
   }
 
   async #store(
-    holding: Holding,
+    holding: SourceHolding,
     objects: readonly ObjectRef[],
     { sha256, bytes, packed }: UploadPiece,
     pause: () => Promise<void>,

@@ -35,7 +35,7 @@ export interface FetchContext extends FetchInput {
 
 export type SeekInput = Pick<FetchContext, 'source' | 'rounds' | 'peer' | 'stalled'>;
 export type RestInput = Pick<FetchContext, 'source' | 'rounds' | 'timeouts'>;
-export type PeerInput = Pick<FetchContext, 'source' | 'peer'>;
+export type PeerFetchInput = Pick<FetchContext, 'source' | 'peer'>;
 
 const stalledMax = 8;
 
@@ -56,7 +56,7 @@ function backOff(name: keyof typeof backOffsMs, times: number): number {
 
 const otherStalled = ({ stalled, peer }: FetchContext) => stalled.filter((other) => other !== peer);
 const ofSource = ({ context: { source } }: { readonly context: FetchContext }): FetchInput => ({ source });
-const ofPeer = ({ context: { source, peer } }: { readonly context: FetchContext }): PeerInput => ({
+const ofPeer = ({ context: { source, peer } }: { readonly context: FetchContext }): PeerFetchInput => ({
   source,
   peer,
 });
@@ -67,9 +67,9 @@ export const fetchMachine = setup({
   actors: {
     checkRoom: unprovidedActor<FetchInput>('checkRoom'),
     seekHolder: unprovidedActor<SeekInput>('seekHolder'),
-    askPeer: unprovidedActor<PeerInput>('askPeer'),
-    receiveBlocks: unprovidedActor<PeerInput>('receiveBlocks'),
-    awaitPeer: unprovidedActor<PeerInput>('awaitPeer'),
+    askPeer: unprovidedActor<PeerFetchInput>('askPeer'),
+    receiveBlocks: unprovidedActor<PeerFetchInput>('receiveBlocks'),
+    awaitPeer: unprovidedActor<PeerFetchInput>('awaitPeer'),
     watchLinks: unprovidedActor<RestInput>('watchLinks'),
     declineRelaying: unprovidedActor<FetchInput>('declineRelaying'),
   },

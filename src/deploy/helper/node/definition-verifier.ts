@@ -10,12 +10,15 @@ import {
   readAppSigners,
   watchFiles,
 } from '../../apps/index.ts';
-import type { DefinitionVerifier, Offer, OfferAnswer } from '../../ports.ts';
-import { type Answer, type Perform, problemInAnswer } from '../calls.ts';
+import type { DefinitionVerifier, OfferAnswer, SignedAppOffer } from '../../ports.ts';
+import { type HelperAnswer, type Perform, problemInAnswer } from '../calls.ts';
 import { looksAllowed, runSwitchFiles } from '../run-switch.ts';
 
 // g[impl signed.signers-change]
-export function createDefinitionVerifier(ask: Perform<Offer>, signersPath: string): DefinitionVerifier {
+export function createDefinitionVerifier(
+  ask: Perform<SignedAppOffer>,
+  signersPath: string,
+): DefinitionVerifier {
   let listed = listedSigners(signersPath);
   return {
     followedBy,
@@ -63,7 +66,7 @@ function listedSigners(path: string): ReportedSigners | 'unreadable' | null {
   return list.keys.length === 0 ? null : reportedSigners(list);
 }
 
-function answerOf({ value }: Offer, answer: Answer): OfferAnswer {
+function answerOf({ value }: SignedAppOffer, answer: HelperAnswer): OfferAnswer {
   const result = answer.type === 'offered' ? answer.verdict : null;
   if (result?.ok === false) return result;
   const [parsed, read] = [definitionSchemas.signed.safeParse(result?.value), readSignedApp(value)];

@@ -10,7 +10,7 @@ import type { Clock, HelperState, Host } from '../../../node/ports/index.ts';
 import { problemOf, type Refusal, type Refused } from '../../../node/protocol/index.ts';
 import { appSignersPath, definitionToJson } from '../../apps/index.ts';
 import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
-import type { AppChanges, Comparison, DefinitionVerifier, FileSeals, Offer } from '../../ports.ts';
+import type { AppChanges, Comparison, DefinitionVerifier, FileSeals, SignedAppOffer } from '../../ports.ts';
 import { type Perform, performOn, portOf } from '../calls.ts';
 import { helperDirectoryDefault } from '../helper.ts';
 import { createHelperClient, type HelperClient } from '../helper-client.ts';
@@ -170,7 +170,7 @@ export class SystemApps {
     await Promise.all([this.#signed.close(), this.#users.close(), this.#shares?.close()]);
   }
 
-  readonly #offerHere: Perform<Offer> = (offer, hear) => {
+  readonly #offerHere: Perform<SignedAppOffer> = (offer, hear) => {
     const { app, local } = offer;
     const files =
       local === null || this.appsDir === null

@@ -210,7 +210,7 @@ export interface FollowedValue {
 }
 
 /** Ascending by name. Members with the same levels share one list. */
-export type FollowedValues = readonly FollowedValue[];
+export type FollowedValueList = readonly FollowedValue[];
 
 export interface NewestSigners extends ShownSigners {
   /** Of all keys, whatever their order and names. */

@@ -6,7 +6,6 @@
 
 import {
   currentPayload,
-  type Environment,
   knownReports,
   type NamedMember,
   type Problem,
@@ -33,6 +32,7 @@ import {
   signersText,
 } from '../../../node/protocol/index.ts';
 import type { Payload, Refusal, Result } from '../../../node/protocol/types.ts';
+import type { Environment } from '../../../support/text/index.ts';
 import { naturalOrder } from '../../../support/text/index.ts';
 import { listWrittenBy, mayWriteList, parseDefinitionFile } from '../../apps/index.ts';
 import type { DeployView } from '../../method.ts';

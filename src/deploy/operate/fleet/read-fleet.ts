@@ -40,7 +40,7 @@ import type {
   SignedDefinition,
 } from '../contract/fleet-results.ts';
 import { causeField } from '../words/member-words.ts';
-import { type Running, RunningWords } from '../words/running-words.ts';
+import { RunningWords, type ValuesAndRuns } from '../words/running-words.ts';
 import { appsOf, type CountedApp, gapTexts } from './member-apps.ts';
 import { canRollBack, rollbackFinder } from './releases.ts';
 import { type AppDefinitions, readDefinitions, runningReleases } from './running-definitions.ts';
@@ -235,7 +235,7 @@ function appShower(
   const effectOf = parts.system.membership?.role === 'leader' ? effectReader(parts.store) : () => null;
   const known = new Map<JudgedMember, ReturnType<typeof causesWithWayBack>>();
   const findsRollback = rollbackFinder(parts);
-  return (app: CountedApp, running: Running): MemberApp => {
+  return (app: CountedApp, running: ValuesAndRuns): MemberApp => {
     const causes = known.getOrInsertComputed(app.member, (member) =>
       causesWithWayBack(member, wanted, { members, effectOf }),
     );

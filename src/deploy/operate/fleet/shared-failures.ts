@@ -27,21 +27,21 @@ import {
 import { trialsNote } from '../../trials/ports/trial-notes.ts';
 import type { SharedFailure } from '../contract/rollout-results.ts';
 import {
+  type AppWithReason,
   adviceOnLeader,
   furtherReleaseAdvice,
   isOfRelease,
-  type ReportedApp,
   requestAdvice,
   stepBack,
   triesAgain,
 } from '../words/app-advice.ts';
-import { type Described, explainsTroubles } from '../words/member-words.ts';
+import { type DescribedMember, explainsTroubles } from '../words/member-words.ts';
 import { assignedDiagnose } from './diagnose.ts';
 
 const namedMax = 50;
 
 /** One app's failure on one member. */
-export interface Failure {
+export interface MemberFailure {
   readonly member: SharedFailure['members'][number];
   readonly trouble: AppTrouble;
   readonly cause: string;
@@ -56,7 +56,7 @@ export interface Failure {
 // g[impl report.shared-failures]
 /** In the order of each entry's first failure. */
 export function shareFailures(
-  failures: readonly Failure[],
+  failures: readonly MemberFailure[],
   ownFingerprint: string,
   payload: Payload | null,
 ): readonly SharedFailure[] {
@@ -92,10 +92,10 @@ export function shareFailures(
 
 /** One failure for each app. None if the member's state has another reason, which needs its sentence. */
 export function failuresOfMember(
-  member: Described,
+  member: DescribedMember,
   payload: Payload,
-  reportedAppOf: (trouble: AppTrouble) => ReportedApp | null,
-): readonly Failure[] {
+  reportedAppOf: (trouble: AppTrouble) => AppWithReason | null,
+): readonly MemberFailure[] {
   const { fingerprint, label = '', state, cause, problems, troubles = [], causes } = member;
   if (
     state !== 'failing' ||
@@ -132,7 +132,7 @@ export function failuresOfMember(
 /**
  * A cause that somebody has to find on the machine begins with `diagnose`, where the app has that command.
  */
-function nextStep(trouble: AppTrouble, member: Described, payload: Payload): Wording | null {
+function nextStep(trouble: AppTrouble, member: DescribedMember, payload: Payload): Wording | null {
   const { fingerprint, label, troubles = [], reportedApp = null, isHere } = member;
   if (isHere) return troubleReason(trouble, { on: 'here' }).next;
   const machine = { on: 'member', fingerprint, label } as const;
@@ -148,7 +148,7 @@ function nextStep(trouble: AppTrouble, member: Described, payload: Payload): Wor
 
 function diagnoseStep(
   { app }: AppTrouble,
-  member: Pick<Described, 'fingerprint' | 'label'>,
+  member: Pick<DescribedMember, 'fingerprint' | 'label'>,
   payload: Payload,
 ): Wording | null {
   return assignedDiagnose(payload, member.fingerprint, app) ? ctlStep('diagnose', app, '--on', member) : null;
@@ -159,7 +159,7 @@ export function failuresOfTrial(
   { store, system }: Pick<DeployView, 'store' | 'system'>,
   payload: Payload,
   id: number,
-): readonly Failure[] {
+): readonly MemberFailure[] {
   return (store.note(trialsNote)?.reasons ?? []).flatMap((reason) => {
     const { trial, fingerprint, trouble } = reason;
     const label = payload.members.find(({ fp }) => fp === fingerprint)?.label;

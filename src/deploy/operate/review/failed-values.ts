@@ -36,14 +36,14 @@ import {
   scopeReleasesAt,
 } from '../../rules.ts';
 import { levelArguments, recordedReleases, releasesOf, rollbackFinder } from '../fleet/releases.ts';
-import type { Review, Verdict } from './review.ts';
+import type { GuardVerdict, Review } from './review.ts';
 
 /** A value, or the place of a removal. */
 type Entry = Value | Place;
 
 // g[impl trial.remembered] g[impl trial.unreached]
 /** The values that have failed on trial, and that members would get without another one. */
-export function failedOnTrial(review: Review): readonly Verdict[] {
+export function failedOnTrial(review: Review): readonly GuardVerdict[] {
   const { node, wanted, edit, before, after, changes, options } = review;
   if (changes.length === 0) return [];
   const names = new Set(node.system.failures().map(({ name }) => name));

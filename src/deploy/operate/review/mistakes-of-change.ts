@@ -35,7 +35,7 @@ import {
 import type { Finding } from '../../apps/rules/index.ts';
 import type { DeployCaller } from '../../method.ts';
 import { groupsOfTokens } from './groups-of-tokens.ts';
-import type { Review, Verdict } from './review.ts';
+import type { GuardVerdict, Review } from './review.ts';
 import { isStandIn } from './token-machines.ts';
 
 /** Opening a member's secret takes a millisecond, and each of 2,000 members may have some. */
@@ -81,7 +81,7 @@ export function doubts({ edit: { set = [] } }: Review): readonly Finding[] {
 }
 
 /** The findings about signed apps. Those of `guardedFindings` that the change causes are guards too. */
-export async function appMistakes(review: Review): Promise<readonly Verdict[]> {
+export async function appMistakes(review: Review): Promise<readonly GuardVerdict[]> {
   const { call, edit, before, after, next: version, changes } = review;
   if (!usesApps(after)) return [];
   const asked: readonly Place[] = [...(edit.set ?? []), ...(edit.secrets ?? [])];
@@ -121,7 +121,7 @@ export async function appMistakes(review: Review): Promise<readonly Verdict[]> {
     name !== undefined &&
     changes.some((one) => 'name' in one && one.name === name) &&
     members.some(({ fp }) => changedNames(base, version, fp).includes(name));
-  const verdicts = checked.problems.flatMap((problem): Verdict | [] => {
+  const verdicts = checked.problems.flatMap((problem): GuardVerdict | [] => {
     const code = guardOf(problem);
     const isCaused = code !== undefined && (isNew(problem, ofBase) || hasNewValue(problem));
     const objection = isCaused && guarded(code, { lines: findingOf(problem).message });

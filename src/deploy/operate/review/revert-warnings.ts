@@ -34,7 +34,7 @@ import {
 import { type AppDefinition, type Finding, isCarriedPackage, readPackage } from '../../apps/rules/index.ts';
 import type { DeployNode } from '../../method.ts';
 import { groveSigners } from '../fleet/grove-signers.ts';
-import { mayMoveApps, type Review, type Verdict, waysBack } from './review.ts';
+import { type GuardVerdict, mayMoveApps, type Review, waysBack } from './review.ts';
 import { stepsAfterGap } from './steps-after-gap.ts';
 
 /** Most trials end within the first page. */
@@ -118,11 +118,11 @@ function withValues(current: Payload, restored: readonly (Param & Place)[]): Pay
 }
 
 /** A new release may move a target or change an owner, because signing has stopped at that. */
-export async function keptData(review: Review): Promise<readonly Verdict[]> {
+export async function keptData(review: Review): Promise<readonly GuardVerdict[]> {
   const { node, way, before, next } = review;
   if (!mayMoveApps(review)) return [];
   const steps = [...definitionSteps(before, next), ...(await stepsAfterGap(node, before, next))];
-  return steps.flatMap(({ name, ...texts }): readonly Verdict[] => {
+  return steps.flatMap(({ name, ...texts }): readonly GuardVerdict[] => {
     const [was, is] = [assignedDefinition(texts.left), assignedDefinition(texts.next)];
     if (!was.ok || !is.ok) return [];
     const app = is.definition.name;
@@ -134,9 +134,9 @@ export async function keptData(review: Review): Promise<readonly Verdict[]> {
     const owned = ({ message }: Finding) => guarded('changed-owner', { lines: message });
     if (!waysBack.includes(way) && way !== 'abort') return said(droppedKeepWarnings).map(lost);
     return [
-      ...said(dataLosses).map((one): Verdict => ({ ...one, risk: 'kept-data', objection: lost(one) })),
-      ...said(ownerWarnings).map((one): Verdict => ({ ...one, risk: 'other', objection: owned(one) })),
-      ...said(dataWarnings).map((one): Verdict => ({ ...one, risk: 'other' })),
+      ...said(dataLosses).map((one): GuardVerdict => ({ ...one, risk: 'kept-data', objection: lost(one) })),
+      ...said(ownerWarnings).map((one): GuardVerdict => ({ ...one, risk: 'other', objection: owned(one) })),
+      ...said(dataWarnings).map((one): GuardVerdict => ({ ...one, risk: 'other' })),
       ...said(stayingPackages),
     ];
   });

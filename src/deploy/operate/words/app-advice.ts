@@ -45,11 +45,11 @@ export interface Advised {
   /** Whether a missing param should be set as a secret. */
   readonly wantsSecret?: (name: string) => boolean;
   /** What the member has sent the leader about the app in its first trouble. */
-  readonly reportedApp?: ReportedApp | null;
+  readonly reportedApp?: AppWithReason | null;
 }
 
 /** `own`: Grove's own reason, or empty. */
-export type ReportedApp = ListedApp & { readonly own: string };
+export type AppWithReason = ListedApp & { readonly own: string };
 
 /** `hasWayBack`: it includes the advice for a failed release. */
 type Advice = Wording & { readonly hasWayBack?: true };
@@ -148,7 +148,7 @@ export function triesAgain(trouble: AppTrouble): boolean {
  * Where the operator learns more than the sentence says. Empty when the leader has said all that the member
  * knows.
  */
-function moreAbout(trouble: AppTrouble, reportedApp: ReportedApp | null, machine: Machine): Wording {
+function moreAbout(trouble: AppTrouble, reportedApp: AppWithReason | null, machine: Machine): Wording {
   const { app } = trouble;
   if (reportedApp === null) return say`; ${onIt(machine, ctlStep('apps show', app))} says more`;
   if (keepsOutput(reportedApp, trouble))

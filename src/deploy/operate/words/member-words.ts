@@ -33,7 +33,7 @@ import {
 import type { MemberStatus, RolloutSentence } from '../contract/rollout-results.ts';
 import { type Advised, adviceOnLeader, furtherReleaseAdvice, isOfRelease, stepBack } from './app-advice.ts';
 
-export interface Described extends Advised {
+export interface DescribedMember extends Advised {
   readonly state: MemberStatus['state'];
   readonly problems: readonly string[];
   /** The text for `since`; null when the time is unknown. */
@@ -75,7 +75,7 @@ interface MemberWords {
 
 // g[impl report.words]
 export function describeMember(
-  member: Described,
+  member: DescribedMember,
 ): Pick<MemberStatus, 'text' | 'text_form' | 'reason' | 'next' | 'actions'> {
   const { fingerprint, label, isHere } = member;
   const { text, form, reason, next } = wordsOf(
@@ -85,7 +85,7 @@ export function describeMember(
   return { text, ...(form !== undefined && { text_form: form }), reason, ...nextSteps(next) };
 }
 
-function wordsOf(member: Described, machine: Machine): MemberWords {
+function wordsOf(member: DescribedMember, machine: Machine): MemberWords {
   const { state, problems, sinceText, cause = null, lost = null } = member;
   const since = sinceText === null ? '' : ` since ${sinceText}`;
   if (cause === 'left') {
@@ -159,12 +159,12 @@ function wordsOf(member: Described, machine: Machine): MemberWords {
 const rebootMsMax = 5 * 60_000;
 
 // g[impl report.wait-first]
-function afterWaiting({ lastedMs }: Described, advice: Wording, lead = ''): Wording {
+function afterWaiting({ lastedMs }: DescribedMember, advice: Wording, lead = ''): Wording {
   if ((lastedMs ?? rebootMsMax) >= rebootMsMax) return advice;
   return say`wait five minutes, because it may only be restarting; after that, ${lead}${advice}`;
 }
 
-function ifGoneForGood(member: Described) {
+function ifGoneForGood(member: DescribedMember) {
   return say`if it is gone for good, ${run(ctlStep('grove revoke', member))}, which drops its own values. To keep them for a new machine, ${run(ctlStep('grove invite', 'FINGERPRINT', labelWord(member.label ?? ''), '--replace'))} instead`;
 }
 
@@ -188,7 +188,7 @@ function otherPayload(machine: Machine): MemberReason {
 }
 
 function describeLost(
-  member: Described,
+  member: DescribedMember,
   { seq, changed, isNewest, isSoon, isTrial, isReplaced, revert }: LostAfter,
   gone: string,
 ): MemberWords {
@@ -224,7 +224,7 @@ function versionText({ seq, changed }: Pick<PublishedVersion, 'seq' | 'changed'>
     : `version ${seq} (${changed.slice(0, changedMax).join(', ')})`;
 }
 
-function silenceWords(member: Described, machine: Machine): MemberReason {
+function silenceWords(member: DescribedMember, machine: Machine): MemberReason {
   const { cause, isLinked, isOverdue } = member;
   if (cause === 'awaited') {
     return {
@@ -245,7 +245,7 @@ function silenceWords(member: Described, machine: Machine): MemberReason {
 
 const noKey = 'it has not got the key of the secrets';
 
-function describeApplying(member: Described, machine: Machine): MemberWords {
+function describeApplying(member: DescribedMember, machine: Machine): MemberWords {
   const { cause, troubles = [] } = member;
   if (cause === 'no-key')
     return { text: 'waits for the key of the secrets', form: 'verb', reason: noKey, next: null };
@@ -281,7 +281,7 @@ const upgradeByRecipe = say`upgrade the program: sign and publish the recipe upg
 
 const failingHead = 'has the new version, but';
 
-function describeFailing(member: Described, machine: Machine): MemberWords {
+function describeFailing(member: DescribedMember, machine: Machine): MemberWords {
   const { cause, healing = null } = member;
   if (cause === 'identity-conflict') {
     return described('is not one machine:', {
@@ -316,7 +316,7 @@ function describeFailing(member: Described, machine: Machine): MemberWords {
   return describeFailingApps(member, machine);
 }
 
-function describeFailingApps(member: Described, machine: Machine): MemberWords {
+function describeFailingApps(member: DescribedMember, machine: Machine): MemberWords {
   const { problems, troubles = [], failing = 0, reportedApp = null, likely = null } = member;
   const [first] = troubles;
   const isOfNode = explainsTroubles(problems);
@@ -351,7 +351,7 @@ function withWayBack(
   remedy: Wording | null,
   likely: LikelyCause,
   trouble: AppTrouble,
-  member: Described,
+  member: DescribedMember,
 ): Wording {
   const step = stepBack(likely);
   const [cause, back] = isOfRelease(trouble)
@@ -362,14 +362,14 @@ function withWayBack(
 
 // g[impl report.failure-order]
 /** An app has failed with the awaited change. An older condition of the member must not hide that failure. */
-function failsWithAwaitedChange({ troubles: [first] = [], failedParams = [] }: Described): boolean {
+function failsWithAwaitedChange({ troubles: [first] = [], failedParams = [] }: DescribedMember): boolean {
   return first !== undefined && first.code !== 'app-no-signers' && blamesAny(first, failedParams);
 }
 
 const otherCausesMax = 3;
 
 /** The failures that an undo of the likely cause would leave, one for each version. */
-function otherCauses({ causes = new Map<string, LikelyCause>(), likely }: Described): string {
+function otherCauses({ causes = new Map<string, LikelyCause>(), likely }: DescribedMember): string {
   const others = [...causes]
     .filter(([, { seq }], index, all) => seq !== likely?.seq && seq !== all[index - 1]?.[1].seq)
     .slice(0, otherCausesMax);

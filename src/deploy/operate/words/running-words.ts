@@ -13,9 +13,9 @@ import {
   utf8Length,
 } from '../../../node/protocol/index.ts';
 import { runsNoValue } from '../../../support/text/index.ts';
-import type { FollowedValue, FollowedValues, MemberApp, RunningValue } from '../contract/fleet-results.ts';
+import type { FollowedValue, FollowedValueList, MemberApp, RunningValue } from '../contract/fleet-results.ts';
 
-export type Running = Pick<MemberApp, 'values' | 'runs'>;
+export type ValuesAndRuns = Pick<MemberApp, 'values' | 'runs'>;
 type Version = Pick<MemberApp, 'state' | 'seq'>;
 
 const differingMax = 8;
@@ -42,15 +42,15 @@ interface Spread {
 export class RunningWords {
   readonly #spreads: ReadonlyMap<string, Spread>;
   readonly #uncounted: ReadonlySet<string>;
-  readonly #counted = new Map<FollowedValues, string>();
+  readonly #counted = new Map<FollowedValueList, string>();
 
   /** `fleet` has the app's values on each of its members. */
-  constructor(fleet: readonly FollowedValues[]) {
+  constructor(fleet: readonly FollowedValueList[]) {
     this.#spreads = spreadsOf(fleet);
     this.#uncounted = uncountedOf(this.#spreads, fleet.filter((values) => values.length > 0).length);
   }
 
-  ofMember(all: FollowedValues, app: Version): Running {
+  ofMember(all: FollowedValueList, app: Version): ValuesAndRuns {
     const chosen = this.#choose(all);
     // Scripts find the first params by name in `values`, whether or not they differ.
     const first = [false, true].flatMap((isDefault) =>
@@ -63,13 +63,13 @@ export class RunningWords {
   }
 
   /** The text by which the members are counted. */
-  counted(all: FollowedValues, app: Version): string {
+  counted(all: FollowedValueList, app: Version): string {
     const text = getOrInsert(this.#counted, all, () => this.#textOf(this.#choose(this.#countable(all))));
     return text || versionText(app);
   }
 
   /** Leaves out or masks the values that would make a group of each site. */
-  #countable(all: FollowedValues): FollowedValues {
+  #countable(all: FollowedValueList): FollowedValueList {
     const masked = (one: FollowedValue) => (one.source === 'own' ? { ...one, value: '(per site)' } : one);
     const kept = all.filter(({ name }) => !this.#uncounted.has(name));
     if (kept.length === 0) return all.map(masked);
@@ -80,7 +80,7 @@ export class RunningWords {
     return this.#spreads.get(name) ?? { variants: 1, isOwn: false, singles: 0 };
   }
 
-  #choose(all: FollowedValues): FollowedValues {
+  #choose(all: FollowedValueList): FollowedValueList {
     const differing = all
       .filter((one) => this.#spreadOf(one).variants > 1)
       .sort((left, right) => {
@@ -97,7 +97,7 @@ export class RunningWords {
     ];
   }
 
-  #textOf(values: FollowedValues): string {
+  #textOf(values: FollowedValueList): string {
     const texts = values.map((one) => {
       const text = valueText(one.value, this.#spreadOf(one).variants > 1);
       return `${one.name}=${text}${one.source === 'default' ? ' (default)' : ''}`;
@@ -121,16 +121,16 @@ function uncountedOf(spreads: ReadonlyMap<string, Spread>, sites: number): Reado
   return new Set(uncounted.map(([name]) => name));
 }
 
-function singlesAmong(values: FollowedValues): number {
+function singlesAmong(values: FollowedValueList): number {
   const isSingle = new Map<string | null, boolean>();
   for (const { value, source } of values) isSingle.set(value, source === 'own' && !isSingle.has(value));
   return [...isSingle.values()].filter(Boolean).length;
 }
 
-function spreadsOf(fleet: readonly FollowedValues[]): ReadonlyMap<string, Spread> {
+function spreadsOf(fleet: readonly FollowedValueList[]): ReadonlyMap<string, Spread> {
   const lists = [...new Set(fleet)].filter((values) => values.length > 0);
   const byName = groupedBy(lists.flat(), ({ name }) => name);
-  const spreadOf = (values: FollowedValues) => ({
+  const spreadOf = (values: FollowedValueList) => ({
     variants: new Set(values.map(({ value }) => value)).size + Number(values.length < lists.length),
     isOwn: values.every(({ source }) => source === 'own'),
     singles: singlesAmong(values),

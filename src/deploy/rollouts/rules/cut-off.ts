@@ -13,12 +13,12 @@
 
 import { detailsOf, type Upstream, upstreamPrefixOf } from '../../../node/protocol/index.ts';
 import type { KnownReport, RelayState } from '../../../node/protocol/reports/report-relay.ts';
-import type { CutOff, MemberEvidence, Wanted } from './member-status.ts';
+import type { CutOff, MemberEvidence, WantedPayload } from './member-status.ts';
 
 interface LeaderKnowledge {
   readonly ownFingerprint: string;
   readonly relay: Pick<RelayState, 'known'>;
-  readonly wanted: Wanted;
+  readonly wanted: WantedPayload;
   readonly startedMs: number;
   readonly nowMs: number;
 }

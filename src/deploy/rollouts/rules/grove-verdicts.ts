@@ -31,14 +31,14 @@ import {
   linkedWithinMs,
   type MemberEvidence,
   type MemberVerdict,
-  type Wanted,
+  type WantedPayload,
 } from './member-status.ts';
 
 /** Times are milliseconds by the node's monotonic clock. */
 interface GroveEvidence {
   readonly ownFingerprint: string;
   readonly payload: Payload;
-  readonly wanted: Wanted;
+  readonly wanted: WantedPayload;
   /** The report that this node would make now. */
   readonly own: Omit<ReportFacts, 'lost'>;
   readonly relay: Pick<RelayState, 'known' | 'lost'>;
@@ -64,7 +64,7 @@ export interface JudgedMember extends Member {
 }
 
 export interface GroveVerdicts {
-  readonly wanted: Wanted;
+  readonly wanted: WantedPayload;
   /** In the order of the payload. */
   readonly members: readonly JudgedMember[];
   /** A wait for the newest version may end well. */

@@ -13,7 +13,7 @@
 import { type AppTrouble, detailsOf, hasPassed, listedAppsOf } from '../../../node/protocol/index.ts';
 import { awaitsCure, blamesAny } from './app-troubles.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
-import type { Wanted } from './member-status.ts';
+import type { WantedPayload } from './member-status.ts';
 
 /** What a stored version did. */
 export interface VersionEffect {
@@ -75,7 +75,11 @@ const justBeforeMs = 15 * 60_000;
 
 // g[impl report.likely-cause]
 /** The likely cause of the member's loss, or else of its latest failure. */
-export function likelyCause(member: JudgedMember, wanted: Wanted, effectOf: EffectOf): LikelyCause | null {
+export function likelyCause(
+  member: JudgedMember,
+  wanted: WantedPayload,
+  effectOf: EffectOf,
+): LikelyCause | null {
   if (member.verdict.lostAfter === null)
     return [...failureCauses(member, wanted, effectOf).values()][0] ?? null;
   const seq = lossSuspects(member, wanted).find((suspect) => effectOf(suspect)?.changedFor(member.fp).length);
@@ -85,7 +89,7 @@ export function likelyCause(member: JudgedMember, wanted: Wanted, effectOf: Effe
 /** The likely causes by app, latest first. Omits apps whose failure no version caused. */
 export function failureCauses(
   member: JudgedMember,
-  wanted: Wanted,
+  wanted: WantedPayload,
   effectOf: EffectOf,
 ): ReadonlyMap<string, LikelyCause> {
   const { heard } = member.evidence;
@@ -121,7 +125,7 @@ export function orderedTroubles(
 function causeAt(
   seq: number | undefined,
   { fp, evidence }: JudgedMember,
-  { newest }: Wanted,
+  { newest }: WantedPayload,
   effectOf: EffectOf,
 ): LikelyCause | null {
   const effect = seq === undefined ? null : effectOf(seq);
@@ -150,7 +154,7 @@ function joinedSeq({ heard }: JudgedMember['evidence']): number {
 /** The versions that came just before a member vanished and had not passed there, newest first. */
 export function lossSuspects(
   { evidence: { heard, cutOff = null }, verdict: { lostAfter, sinceMs } }: Omit<JudgedMember, 'fp' | 'label'>,
-  { versions }: Wanted,
+  { versions }: WantedPayload,
 ): readonly number[] {
   if (lostAfter === null || cutOff !== null) return [];
   const takesMs = heard === null ? 0 : detailsOf(heard.report).takesSeconds * 1_000;

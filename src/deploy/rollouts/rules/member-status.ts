@@ -120,7 +120,7 @@ export interface MemberEvidence {
 }
 
 /** The payload that members are judged by. */
-export interface Wanted {
+export interface WantedPayload {
   readonly newest: PublishedVersion;
   /** The last versions, oldest first, with the newest one. */
   readonly versions: readonly PublishedVersion[];
@@ -134,7 +134,7 @@ export const linkedWithinMs = 60_000;
 const reportFreshMs = 65 * 60_000;
 
 // g[impl report.standing]
-export function judgeMember(member: MemberEvidence, wanted: Wanted, nowMs: number): MemberVerdict {
+export function judgeMember(member: MemberEvidence, wanted: WantedPayload, nowMs: number): MemberVerdict {
   const { heard, link, loss, cutOff = null } = member;
   if (cutOff !== null && !member.isAwaited && (loss === null || loss.isPresumed === true))
     return judgeCutOff(member, cutOff, wanted, nowMs);
@@ -150,7 +150,7 @@ export function judgeMember(member: MemberEvidence, wanted: Wanted, nowMs: numbe
 }
 
 /** The member has a link or a fresh report, which say what payload it holds. */
-function judgePresent(member: MemberEvidence, wanted: Wanted, nowMs: number): MemberVerdict {
+function judgePresent(member: MemberEvidence, wanted: WantedPayload, nowMs: number): MemberVerdict {
   const { heard, link } = member;
   const { newest } = wanted;
   const boot = heard === null ? null : detailsOf(heard.report).boot;
@@ -173,7 +173,7 @@ function verdict(
 /** The member holds the newest payload. */
 function judgeHolder(
   { heard, lacksKey, hasUnseenLoss, assigned = [] }: MemberEvidence,
-  wanted: Wanted,
+  wanted: WantedPayload,
   nowMs: number,
 ): MemberVerdict {
   const sinceMs = heard?.sinceMs ?? null;
@@ -196,7 +196,7 @@ function stateOfApps(report: Said): MemberState {
 /** Neither the report nor the link names the newest payload. */
 function judgeLacking(
   { heard, link, isHeardByHub }: MemberEvidence,
-  wanted: Wanted,
+  wanted: WantedPayload,
   nowMs: number,
 ): MemberVerdict {
   const { newest, versions } = wanted;
@@ -222,7 +222,12 @@ function judgeLacking(
  * The member has a minute to find another way to a leader that has links. After that, waits treat it like a
  * member that is off.
  */
-function judgeCutOff(member: MemberEvidence, cutOff: CutOff, wanted: Wanted, nowMs: number): MemberVerdict {
+function judgeCutOff(
+  member: MemberEvidence,
+  cutOff: CutOff,
+  wanted: WantedPayload,
+  nowMs: number,
+): MemberVerdict {
   const sinceMs = member.heard?.heardMs ?? cutOff.knownMs;
   const knownMs = Math.min(cutOff.knownMs, sinceMs + reportFreshMs);
   const awaitedMs = Math.min(cutOff.awaitedMs, sinceMs + reportFreshMs);
@@ -232,7 +237,7 @@ function judgeCutOff(member: MemberEvidence, cutOff: CutOff, wanted: Wanted, now
 }
 
 // g[impl report.lost-after]
-function judgeOff(member: MemberEvidence, loss: Loss, wanted: Wanted, nowMs: number): MemberVerdict {
+function judgeOff(member: MemberEvidence, loss: Loss, wanted: WantedPayload, nowMs: number): MemberVerdict {
   const { heard } = member;
   // g[impl report.too-old]
   // The reason is known, so no version is blamed.
@@ -256,7 +261,7 @@ function judgeOff(member: MemberEvidence, loss: Loss, wanted: Wanted, nowMs: num
 }
 
 /** A higher number alone confirms nothing: it may be that of a losing line. */
-function confirms(report: Said, { seq }: PublishedVersion, { versions }: Wanted): boolean {
+function confirms(report: Said, { seq }: PublishedVersion, { versions }: WantedPayload): boolean {
   const isKnownVersion = versions.some((version) => version.seq >= seq && version.hash === report.hash);
   // A change that waits for its window has not run, and so has cut nobody off.
   return isKnownVersion && (stateOfApps(report) === 'up-to-date' || onlyWaits(report));
@@ -268,7 +273,7 @@ function confirms(report: Said, { seq }: PublishedVersion, { versions }: Wanted)
  */
 function firstUnconfirmed(
   { report, heardMs }: NonNullable<MemberEvidence['heard']>,
-  wanted: Wanted,
+  wanted: WantedPayload,
 ): PublishedVersion | null {
   const isOpen = ({ seq, publishedMs }: PublishedVersion) => seq >= report.seq || publishedMs >= heardMs;
   const first = wanted.versions.find((version) => isOpen(version) && !confirms(report, version, wanted));

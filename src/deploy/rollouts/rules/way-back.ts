@@ -29,7 +29,7 @@ import {
   type PartialRevert,
   type VersionEffect,
 } from './likely-cause.ts';
-import type { Wanted } from './member-status.ts';
+import type { WantedPayload } from './member-status.ts';
 
 interface History {
   readonly members: readonly JudgedMember[];
@@ -160,7 +160,7 @@ function isRunElsewhere(
 /** The causes of the member's failures by app, each with its way back. */
 export function causesWithWayBack(
   member: JudgedMember,
-  wanted: Wanted,
+  wanted: WantedPayload,
   history: Omit<History, 'newestSeq'>,
 ): ReadonlyMap<string, LikelyCause> {
   const { heard } = member.evidence;

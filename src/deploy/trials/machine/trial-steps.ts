@@ -10,7 +10,7 @@ import type {
   PublishRefused,
   RequestWithdraw,
 } from '../../../../machines/events.ts';
-import { changing, type Step, sending } from '../../../../machines/step.ts';
+import { type ChartStep, changing, sending } from '../../../../machines/step.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import { questionOf } from '../rules/judge-canary.ts';
 import type { TrialJudgement } from '../rules/judge-trial.ts';
@@ -51,7 +51,7 @@ export interface TrialContext extends TrialInput {
 }
 
 /** The effects are events for the supervisor. */
-export type TrialStep = Step<TrialContext, Publish | RequestWithdraw | ChildHappened>;
+export type TrialStep = ChartStep<TrialContext, Publish | RequestWithdraw | ChildHappened>;
 
 /** The steps that the machine publishes by itself. Only an operator resumes. */
 type OwnStep = 'ask' | 'widen' | 'promote' | 'abort';

@@ -11,17 +11,17 @@ import { Lazy } from '../parts/lazy.tsx';
 import { Age } from '../parts/time.tsx';
 import { Blocked } from './blocked.tsx';
 import { Header, titles } from './header.tsx';
-import { Notices } from './notices.tsx';
-import { route, type View } from './route.ts';
+import { NoticeList } from './notices.tsx';
+import { route, type ViewName } from './route.ts';
 import { Strip } from './strip.tsx';
 
 /** The overview comes with the page, so that the first verdict needs no further request. */
-const loaders: { readonly [view in Exclude<View, 'overview'>]: () => Promise<ComponentType> } = {
+const loaders: { readonly [view in Exclude<ViewName, 'overview'>]: () => Promise<ComponentType> } = {
   params: async () => (await import('./operator-views.ts')).ParamsView,
   members: async () => (await import('./operator-views.ts')).MembersView,
   apps: async () => (await import('./operator-views.ts')).AppsView,
   history: async () => (await import('./operator-views.ts')).HistoryView,
-  node: async () => (await import('./operator-views.ts')).NodeView,
+  node: async () => (await import('./operator-views.ts')).ThisNodeView,
   machines: async () => (await import('../machines/machines-view.tsx')).MachinesView,
   convergence: async () => (await import('../convergence/convergence-view.tsx')).ConvergenceView,
 };
@@ -50,7 +50,7 @@ export function App() {
       <Main view={view} />
       {!isTrace && <Strip />}
       <OpenDialog />
-      <Notices />
+      <NoticeList />
     </div>
   );
 }
@@ -61,7 +61,7 @@ function OpenDialog() {
   return open.kind === 'given' ? open.dialog : <Lazy load={loadDialogs} />;
 }
 
-function Main({ view }: { readonly view: View }) {
+function Main({ view }: { readonly view: ViewName }) {
   const main = useRef<HTMLElement>(null);
   const shown = useRef(view);
   // As after a link to another page: the view begins at its top, and the keyboard goes on from there.

@@ -5,10 +5,10 @@ import { about, ownName, serverQuery, standingQuery, status } from '../data/node
 import { isDelayed, silentSince } from '../data/query.ts';
 import { groveVerdict } from '../data/verdict.ts';
 import { Icon } from '../parts/icon.tsx';
-import { addressOf, type View } from './route.ts';
+import { addressOf, type ViewName } from './route.ts';
 import { nextTheme, theme } from './theme.ts';
 
-export const titles: { readonly [name in View]: string } = {
+export const titles: { readonly [name in ViewName]: string } = {
   overview: 'Overview',
   params: 'Params',
   members: 'Members',
@@ -21,7 +21,7 @@ export const titles: { readonly [name in View]: string } = {
 
 const tabs = ['overview', 'params', 'members', 'apps', 'history', 'node', 'machines'] as const;
 
-export function Header({ view, isTrace }: { readonly view: View; readonly isTrace: boolean }) {
+export function Header({ view, isTrace }: { readonly view: ViewName; readonly isTrace: boolean }) {
   return (
     <header class="top">
       <div class="this-node">
@@ -52,7 +52,7 @@ export function Header({ view, isTrace }: { readonly view: View; readonly isTrac
   );
 }
 
-function ThisNode({ view }: { readonly view: View }) {
+function ThisNode({ view }: { readonly view: ViewName }) {
   const known = status.value;
   const { value: standing, staleSince, refusal } = standingQuery.value;
   const isStale = (silentSince.value ?? staleSince ?? refusal ?? serverQuery.value.refusal) !== null;

@@ -1,13 +1,13 @@
 /** Messages about finished actions, shown at the bottom of the page and announced to screen readers. */
 import { signal } from '@preact/signals';
 import type { Action } from '../../../node/protocol/index.ts';
-import { Advice } from '../grove/advice.tsx';
+import { AdviceText } from '../grove/advice.tsx';
 import { useHeight } from '../parts/height.ts';
 import { Icon } from '../parts/icon.tsx';
 import { opened, WithCommands } from '../parts/sentence.tsx';
 
 /** A remark below a result. `isWarning`: it asks for the operator's action. */
-export interface Note {
+export interface NoticeNote {
   readonly text: string;
   readonly actions?: readonly Action[] | undefined;
   readonly isWarning?: boolean;
@@ -17,7 +17,7 @@ interface Notice {
   readonly id: number;
   readonly text: string;
   readonly tone: 'done' | 'bad';
-  readonly notes: readonly Note[];
+  readonly notes: readonly NoticeNote[];
 }
 
 /** Notices stay in proportion to their length, so that a long warning can be read. */
@@ -30,7 +30,11 @@ const notices = signal<readonly Notice[]>([]);
 let last = 0;
 
 /** Returns the id with which `dismissNotice` takes the message back. */
-export function notify(text: string, tone: Notice['tone'] = 'done', notes: readonly Note[] = []): number {
+export function notify(
+  text: string,
+  tone: Notice['tone'] = 'done',
+  notes: readonly NoticeNote[] = [],
+): number {
   last += 1;
   const id = last;
   const all = [...notices.value, { id, text, tone, notes }];
@@ -49,7 +53,7 @@ export function notify(text: string, tone: Notice['tone'] = 'done', notes: reado
 }
 
 /** Puts the notes below the result of which `tell` notifies. */
-export function notifyWithNotes(notes: readonly Note[], tell: () => void): void {
+export function notifyWithNotes(notes: readonly NoticeNote[], tell: () => void): void {
   const before = last;
   tell();
   if (notes.length === 0) return;
@@ -64,7 +68,7 @@ export function dismissNotice(id: number): void {
 }
 
 /** The newest comes first, so that it is in sight when the list scrolls. */
-export function Notices() {
+export function NoticeList() {
   return (
     <div ref={useHeight<HTMLDivElement>('--notices-height')} class="notices" role="status" aria-live="polite">
       {notices.value.toReversed().map(({ id, text, tone, notes }) => (
@@ -76,7 +80,8 @@ export function Notices() {
             </p>
             {notes.map((note) => (
               <p key={note.text} class={note.isWarning ? 'notice-note urgent' : 'notice-note'}>
-                {note.isWarning && <Icon name="warning" />} <Advice text={note.text} actions={note.actions} />
+                {note.isWarning && <Icon name="warning" />}{' '}
+                <AdviceText text={note.text} actions={note.actions} />
               </p>
             ))}
           </div>

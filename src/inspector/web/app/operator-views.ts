@@ -6,5 +6,5 @@ export { AppsView } from '../fleet/apps-view.tsx';
 export { Dialogs } from '../grove/dialogs.tsx';
 export { HistoryView } from '../history/history-view.tsx';
 export { MembersView } from '../members/members-view.tsx';
-export { NodeView } from '../node/node-view.tsx';
+export { ThisNodeView } from '../node/this-node-view.tsx';
 export { ParamsView } from '../params/params-view.tsx';

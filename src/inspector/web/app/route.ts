@@ -14,10 +14,10 @@ export const views = [
   'machines',
   'convergence',
 ] as const;
-export type View = (typeof views)[number];
+export type ViewName = (typeof views)[number];
 
 export interface Route {
-  readonly view: View;
+  readonly view: ViewName;
   readonly path: readonly string[];
   readonly options: { readonly [name: string]: string };
 }
@@ -35,7 +35,7 @@ addEventListener('hashchange', () => {
   route.value = read();
 });
 
-export function addressOf(view: View, { path = [], options = {} }: Place = {}): string {
+export function addressOf(view: ViewName, { path = [], options = {} }: Place = {}): string {
   const given = Object.entries(options).flatMap(([name, value]) => (value ? [[name, value]] : []));
   const search = given.length === 0 ? '' : `?${new URLSearchParams(given)}`;
   return `#/${[view, ...path.map(encodeURIComponent)].join('/')}${search}`;

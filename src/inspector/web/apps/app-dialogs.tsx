@@ -3,12 +3,12 @@
 import { useState } from 'preact/hooks';
 import { secretIn } from '../../../support/text/index.ts';
 import { useDraft } from '../data/drafts.ts';
-import type { App } from '../data/node.ts';
+import type { AppListEntry } from '../data/node.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { Field } from '../parts/field.tsx';
 import { Opens } from '../parts/opens.tsx';
 import { SecretEditor, ValueEditor } from '../parts/value-editor.tsx';
-import type { AppParam } from './app-fields.ts';
+import type { ShownAppParam } from './app-fields.ts';
 import { CreateAppFromDialog } from './definition-dialogs.tsx';
 
 export function CreateAppDialog() {
@@ -59,7 +59,7 @@ export function CreateAppDialog() {
   );
 }
 
-export function SetAppParamDialog({ app, param }: { readonly app: string; readonly param: AppParam }) {
+export function SetAppParamDialog({ app, param }: { readonly app: string; readonly param: ShownAppParam }) {
   const { name, secret: isSecret } = param;
   const present = param.value ?? param.default_value;
   const begin = present ?? '';
@@ -100,7 +100,7 @@ export function SetAppParamDialog({ app, param }: { readonly app: string; readon
   );
 }
 
-export function RemoveAppDialog({ app }: { readonly app: App }) {
+export function RemoveAppDialog({ app }: { readonly app: AppListEntry }) {
   const name = app.app;
   return (
     <ChangeDialog

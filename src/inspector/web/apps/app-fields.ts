@@ -1,10 +1,10 @@
 /** Puts the state, the runs and the params of an app into words. */
 
 import { shownStep } from '../../../deploy/apps/rules/index.ts';
-import type { App, ShownApp } from '../data/node.ts';
-import type { Verdict } from '../data/plain-words.ts';
+import type { AppListEntry, ShownApp } from '../data/node.ts';
+import type { StatusWord } from '../data/plain-words.ts';
 
-const states: { readonly [State in App['state']]: Verdict } = {
+const states: { readonly [State in AppListEntry['state']]: StatusWord } = {
   'not-installed': { word: 'not installed', tone: 'quiet' },
   installing: { word: 'installing', tone: 'busy' },
   idle: { word: 'ready', tone: 'good' },
@@ -19,9 +19,9 @@ const states: { readonly [State in App['state']]: Verdict } = {
 
 /** Only the details say what an app waits for. They are null until the page has read them. */
 export function appState(
-  { state }: Pick<App, 'state'>,
+  { state }: Pick<AppListEntry, 'state'>,
   details: Pick<ShownApp, 'fetch_progress'> | null,
-): Verdict {
+): StatusWord {
   if (state !== 'waiting' || details === null) return states[state];
   return details.fetch_progress === undefined
     ? { word: 'waits for its window', tone: 'quiet' }
@@ -70,10 +70,10 @@ export function appRuns(app: ShownApp): readonly AppRun[] {
 
 const runsShown = 5;
 
-export type AppParam = ShownApp['params'][number];
+export type ShownAppParam = ShownApp['params'][number];
 
 /** Where a followed value comes from, unless it is the grove's: `, from the group north`. */
-export function sourceWords({ source, group, tried }: AppParam): string {
+export function sourceWords({ source, group, tried }: ShownAppParam): string {
   const level = source === 'group' ? `, from the group ${group}` : source === 'member' ? ', own value' : '';
   return tried === true ? `${level}, on trial` : level;
 }

@@ -5,7 +5,15 @@ import { useState } from 'preact/hooks';
 import { fetchText } from '../../../node/protocol/index.ts';
 import type { MethodName, RequestOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
-import { type App, appsQuery, can, refresh, refusesValue, type ShownApp, shownApp } from '../data/node.ts';
+import {
+  type AppListEntry,
+  appsQuery,
+  can,
+  refresh,
+  refusesValue,
+  type ShownApp,
+  shownApp,
+} from '../data/node.ts';
 import { request } from '../data/request.ts';
 import { isFound } from '../grove/find.tsx';
 import { Icon } from '../parts/icon.tsx';
@@ -17,7 +25,7 @@ import { Section } from '../parts/section.tsx';
 import { Paragraph, sentence } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
 import { CreateAppDialog, RemoveAppDialog, SetAppParamDialog } from './app-dialogs.tsx';
-import { type AppParam, type AppRun, appRuns, appState, sourceWords } from './app-fields.ts';
+import { type AppRun, appRuns, appState, type ShownAppParam, sourceWords } from './app-fields.ts';
 import { ChangeAppDialog } from './definition-dialogs.tsx';
 
 export function AppList() {
@@ -57,7 +65,7 @@ export function AppList() {
 /** Each app's details are a query of their own, and a page has a bounded number of those. */
 const unfoldedMax = 12;
 
-function AppItem({ app, isFew }: { readonly app: App; readonly isFew: boolean }) {
+function AppItem({ app, isFew }: { readonly app: AppListEntry; readonly isFew: boolean }) {
   const name = app.app;
   const problem = app.last_error;
   const [isOpen, open] = useState(false);
@@ -93,7 +101,7 @@ function AppItem({ app, isFew }: { readonly app: App; readonly isFew: boolean })
 
 const stuck: ReadonlySet<unknown> = new Set(['retrying', 'held', 'rolled-back']);
 
-function AppActions({ app, details }: { readonly app: App; readonly details: ShownApp | null }) {
+function AppActions({ app, details }: { readonly app: AppListEntry; readonly details: ShownApp | null }) {
   const name = app.app;
   return (
     <span class="param-actions">
@@ -175,7 +183,7 @@ function Runs({ app, runs }: { readonly app: string; readonly runs: readonly App
   );
 }
 
-function ParamLine({ app, param }: { readonly app: string; readonly param: AppParam }) {
+function ParamLine({ app, param }: { readonly app: string; readonly param: ShownAppParam }) {
   // `runs_with` is there only while the app runs with another value. It is null for none, and for a secret.
   const { name, runs_with: runsWith, secret: isSecret, is_set: isSet, grove_param: follows } = param;
   return (

@@ -1,14 +1,14 @@
 /** The app params of this node that follow a param, with their state. */
 
 import { type Mapping, mappingsQuery, status } from '../data/node.ts';
-import type { Verdict } from '../data/plain-words.ts';
+import type { StatusWord } from '../data/plain-words.ts';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { Opens } from '../parts/opens.tsx';
 import { Section } from '../parts/section.tsx';
 import { MapDialog, UnmapDialog } from './mapping-dialogs.tsx';
 
-const words: { readonly [state: string]: Verdict } = {
+const words: { readonly [state: string]: StatusWord } = {
   'in-sync': { word: 'follows', tone: 'good' },
   pending: { word: 'waits', tone: 'busy' },
   applying: { word: 'is being applied', tone: 'busy' },

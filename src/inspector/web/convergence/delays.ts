@@ -1,6 +1,6 @@
 /** Converts the times at which nodes had a version into delays after the first of them. */
 import { spanText } from '../../../support/text/index.ts';
-import type { Publish } from '../../contract.ts';
+import type { VersionSpread } from '../../contract.ts';
 import { about } from '../data/node.ts';
 
 export interface PublishDelays {
@@ -13,7 +13,7 @@ export interface PublishDelays {
   readonly slowestMs: number | undefined;
 }
 
-export function delaysOf({ seq, at, reached }: Publish): PublishDelays {
+export function delaysOf({ seq, at, reached }: VersionSpread): PublishDelays {
   const own = about.value?.fingerprint ?? '';
   const marks = [...reached, ...(at === null ? [] : [{ fingerprint: own, at }])];
   const firstAt = Math.min(...marks.map((mark) => mark.at));

@@ -8,7 +8,7 @@ import type { HistoryChange } from '../../contract.ts';
 import { about, type History } from './node.ts';
 import { request } from './request.ts';
 
-export interface Attempt {
+export interface PublishAttempt {
   /** Of the request. The history hides secrets, so only this tells two texts of a secret apart. */
   readonly digest: string;
   /** The newest version before the request. */
@@ -21,13 +21,13 @@ export interface Attempt {
 
 export type Fate =
   | { readonly is: 'unpublished' | 'unknown' }
-  | { readonly is: 'published'; readonly version: History; readonly attempt: Attempt };
+  | { readonly is: 'published'; readonly version: History; readonly attempt: PublishAttempt };
 
 const attemptsMax = 16;
 const versionsMax = 100;
-let remembered: readonly Attempt[] = [];
+let remembered: readonly PublishAttempt[] = [];
 
-export function rememberAttempt(attempt: Attempt): void {
+export function rememberAttempt(attempt: PublishAttempt): void {
   remembered = [...remembered, attempt].slice(-attemptsMax);
 }
 
@@ -36,12 +36,12 @@ export function forgetAttempt(digest: string): void {
 }
 
 /** The remembered attempts that may have become this version. */
-export function attemptsOf(version: History): readonly Attempt[] {
+export function attemptsOf(version: History): readonly PublishAttempt[] {
   return remembered.filter((attempt) => isVersionOf(attempt, version));
 }
 
 /** What became of a form's attempts whose answers were lost. Null if the node does not answer. */
-export async function fateOf(lost: readonly Attempt[]): Promise<Fate | null> {
+export async function fateOf(lost: readonly PublishAttempt[]): Promise<Fate | null> {
   const answer = await request('/grove/history', { limit: versionsMax });
   if (!answer.ok) return answer.refusal.code === 'unreachable' ? null : { is: 'unknown' };
   const versions = answer.value.filter(({ hash }) => hash === undefined);
@@ -58,7 +58,7 @@ export async function fateOf(lost: readonly Attempt[]): Promise<Fate | null> {
  * For an attempt that no version is known to be. `versions`: newest first. A request may publish more than
  * one version, as a removal with the recovery key does, so every later version counts.
  */
-function isRuledOut({ after, changes }: Attempt, versions: readonly History[]): boolean {
+function isRuledOut({ after, changes }: PublishAttempt, versions: readonly History[]): boolean {
   const later = versions.filter(({ seq }) => seq > after);
   const next = later.at(-1);
   if (next === undefined) return true;
@@ -67,7 +67,7 @@ function isRuledOut({ after, changes }: Attempt, versions: readonly History[]): 
   return isNextSeq(after, next.seq) && !later.some(mayHaveIt);
 }
 
-function isVersionOf({ after, changes }: Attempt, version: History): boolean {
+function isVersionOf({ after, changes }: PublishAttempt, version: History): boolean {
   if (changes.length === 0 || !isNextSeq(after, version.seq) || !mayBeOwn(version)) return false;
   return changes.every((sent) => hasChange(version, sent));
 }

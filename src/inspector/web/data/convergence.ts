@@ -1,10 +1,10 @@
 /** The times at which peers reached each version, as this node saw them. */
 import { signal } from '@preact/signals';
-import { convergencePublishesMax, type Publish, type ReachedMark } from '../../contract.ts';
+import { convergencePublishesMax, type ReachedMark, type VersionSpread } from '../../contract.ts';
 import { subscribeToChannel } from './feed.ts';
 
 /** Oldest first. */
-export const publishes = signal<readonly Publish[]>([]);
+export const publishes = signal<readonly VersionSpread[]>([]);
 
 export function followConvergence(ownFingerprint: string): () => void {
   return subscribeToChannel('convergence', (frame) => {
@@ -15,10 +15,10 @@ export function followConvergence(ownFingerprint: string): () => void {
 }
 
 export function withMarks(
-  known: readonly Publish[],
+  known: readonly VersionSpread[],
   marks: readonly ReachedMark[],
   own: string,
-): readonly Publish[] {
+): readonly VersionSpread[] {
   const bySeq = new Map(known.map((publish) => [publish.seq, publish]));
   for (const { seq, fingerprint, at } of marks) {
     const publish = bySeq.get(seq) ?? { seq, at: null, reached: [] };

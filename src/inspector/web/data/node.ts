@@ -21,14 +21,13 @@ import { askAbout } from './request.ts';
 
 export { refresh } from './query.ts';
 
-export type Member = MemberName;
 /** A history entry, with the operator who made the change if the node knows it. */
 export type History = ResultOf<'/grove/history'>[number];
 export type Mapping = ResultOf<'/grove/mappings'>[number];
 
-export type Succession = ResultOf<'/grove/standby/list'>;
+export type StandbyList = ResultOf<'/grove/standby/list'>;
 export type ServerStatus = ResultOf<'/server/status'>;
-export type App = ResultOf<'/apps/list'>[number];
+export type AppListEntry = ResultOf<'/apps/list'>[number];
 export type ShownApp = ResultOf<'/apps/show'>;
 
 export const about = signal<About | null>(null);
@@ -41,8 +40,8 @@ export const serverQuery = query('/server/status');
 export const standingQuery = query<GroveStanding>('/page/standing', { time_zone: timeZone });
 export const successionQuery = query('/grove/standby/list');
 /** Every member: large in a large grove, so the first view does without it. */
-export const membersQuery = query<readonly Member[]>('/page/names');
-const formerQuery = query<readonly Member[]>('/page/former', { time_zone: timeZone });
+export const membersQuery = query<readonly MemberName[]>('/page/names');
+const formerQuery = query<readonly MemberName[]>('/page/former', { time_zone: timeZone });
 export const mappingsQuery = query('/grove/mappings');
 export const appsQuery = query('/apps/list');
 
@@ -121,7 +120,7 @@ export function formerLabelOf(fingerprint: string): string | null {
  * Those of these members that the grove still has, under their present labels. All of them until the members
  * are loaded.
  */
-export function stillMembers(earlier: readonly Member[]): readonly Member[] {
+export function stillMembers(earlier: readonly MemberName[]): readonly MemberName[] {
   if (earlier.length === 0 || membersQuery.value.value === null) return earlier;
   const wanted = new Set(earlier.map(({ fingerprint }) => fingerprint));
   return members.value.filter(({ fingerprint }) => wanted.has(fingerprint));

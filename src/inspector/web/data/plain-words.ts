@@ -2,7 +2,7 @@
 import type { EventRecord, GroveState, GroveStatus, Json } from '../../contract.ts';
 import { nameOf } from './node.ts';
 
-const states: { readonly [State in GroveState]: Verdict } = {
+const states: { readonly [State in GroveState]: StatusWord } = {
   outside: { word: 'in no grove', tone: 'quiet' },
   joining: { word: 'joining', tone: 'busy' },
   following: { word: 'member', tone: 'good' },
@@ -14,12 +14,12 @@ const states: { readonly [State in GroveState]: Verdict } = {
 
 export type Tone = 'good' | 'busy' | 'warn' | 'bad' | 'quiet';
 
-export interface Verdict {
+export interface StatusWord {
   readonly word: string;
   readonly tone: Tone;
 }
 
-export function stateWords(status: GroveStatus): Verdict {
+export function stateWords(status: GroveStatus): StatusWord {
   return states[status.state] ?? { word: status.state, tone: 'quiet' };
 }
 

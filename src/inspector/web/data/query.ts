@@ -20,7 +20,7 @@ import { applyPatch } from './apply-patch.ts';
 import { onFrame, reconnect, sendToFeed } from './feed.ts';
 import { FrameTimes } from './frame-times.ts';
 
-export interface Reading<Value> {
+export interface QueryState<Value> {
   /** Null until the node has answered, and when it refuses. */
   readonly value: Value | null;
   readonly refusal: OperatorRefusal | null;
@@ -28,10 +28,10 @@ export interface Reading<Value> {
   readonly staleSince: number | null;
 }
 
-export type Query<Value> = ReadonlySignal<Reading<Value>>;
+export type Query<Value> = ReadonlySignal<QueryState<Value>>;
 type Params = { readonly [name: string]: Json };
 
-export const notLoaded: Reading<never> = { value: null, refusal: null, staleSince: null };
+export const notLoaded: QueryState<never> = { value: null, refusal: null, staleSince: null };
 
 /**
  * When the node ended its last round, by this page's clock, while it is silent; null while its frames come in
@@ -93,7 +93,7 @@ export function query<Value>(method: string, params: Params = {}): Query<Value> 
 function createQuery<Value>(method: string, params: Params): Query<Value> {
   let id: number | null = null;
   let lingering: ReturnType<typeof setTimeout> | undefined;
-  const reading = signal<Reading<Value>>(notLoaded, {
+  const reading = signal<QueryState<Value>>(notLoaded, {
     watched: () => {
       clearTimeout(lingering);
       if (id !== null) return;

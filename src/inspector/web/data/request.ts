@@ -9,14 +9,14 @@ import type {
   ResultOf,
 } from '../../contract.ts';
 
-export type Answer<Result> =
+export type MethodAnswer<Result> =
   { readonly ok: true; readonly value: Result } | { readonly ok: false; readonly refusal: OperatorRefusal };
 
 /** The page comes from the node that it asks, so results are those of this release. */
 export async function request<Name extends MethodName>(
   method: Name,
   params?: RequestOf<Name>,
-): Promise<Answer<ResultOf<Name>>> {
+): Promise<MethodAnswer<ResultOf<Name>>> {
   // Without a time-out, because a change may wait inside the node.
   const answer = await fetchJson<OperatorAnswer>('/api/request', {
     method: 'POST',
@@ -29,11 +29,11 @@ export async function request<Name extends MethodName>(
     : { ok: true, value: answer.value.result as ResultOf<Name> };
 }
 
-export function askAbout(timeoutMs = 30_000): Promise<Answer<About>> {
+export function askAbout(timeoutMs = 30_000): Promise<MethodAnswer<About>> {
   return withTimeout(timeoutMs, (signal) => fetchJson<About>('/api/about', { signal }));
 }
 
-export function fetchJson<Result>(path: string, options?: RequestInit): Promise<Answer<Result>> {
+export function fetchJson<Result>(path: string, options?: RequestInit): Promise<MethodAnswer<Result>> {
   return fetchAs<Result>(JSON.parse, path, options);
 }
 

@@ -7,7 +7,7 @@ import {
   type StatusCategory,
   statusCategories,
 } from '../../contract.ts';
-import { stateWords, type Tone, type Verdict } from './plain-words.ts';
+import { type StatusWord, stateWords, type Tone } from './plain-words.ts';
 
 export const categoryTones: { readonly [category in StatusCategory]: Tone } = {
   lost: 'bad',
@@ -62,7 +62,7 @@ export function groveVerdict(
   status: GroveStatus | null,
   standing: GroveStanding | null,
   isStale: boolean,
-): Verdict {
+): StatusWord {
   if (isStale) return { word: 'no answer', tone: 'bad' };
   if (status === null || standing === null) return { word: 'loading', tone: 'quiet' };
   const own = stateWords(status);
@@ -74,7 +74,7 @@ export function groveVerdict(
 }
 
 /** Members that fail come first, then a trial, then the other members. */
-export function leaderVerdict({ counts, trial }: GroveStanding): Verdict {
+export function leaderVerdict({ counts, trial }: GroveStanding): StatusWord {
   const members = membersVerdict(counts);
   if (members.tone === 'bad' || trial === null) return members;
   if (trial.state === 'promoted' || (trial.state === 'aborted' && trial.verdict !== 'failed')) return members;
@@ -90,7 +90,7 @@ const headerWords: { readonly [category in StatusCategory]?: string } = {
   applying: 'applying a change',
 };
 
-function membersVerdict(counts: CategoryCounts): Verdict {
+function membersVerdict(counts: CategoryCounts): StatusWord {
   const worst = statusCategories.find((category) => counts[category] !== undefined) ?? 'follows';
   if (worst === 'follows') return { word: 'up to date', tone: 'good' };
   const count = counts[worst] ?? 0;
@@ -99,7 +99,7 @@ function membersVerdict(counts: CategoryCounts): Verdict {
   return { word, tone: categoryTones[worst] };
 }
 
-function ownVerdict({ sentences: [first] }: GroveStanding): Verdict {
+function ownVerdict({ sentences: [first] }: GroveStanding): StatusWord {
   if (first?.mood === 'good') return { word: 'up to date', tone: 'good' };
   return first?.mood === 'working'
     ? { word: 'catching up', tone: 'busy' }

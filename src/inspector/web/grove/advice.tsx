@@ -7,7 +7,7 @@
 import type { JSX } from 'preact';
 import type { Action, Wording } from '../../../node/protocol/index.ts';
 import type { Json, MemberName, MethodName } from '../../contract.ts';
-import { addressOf, type View } from '../app/route.ts';
+import { addressOf, type ViewName } from '../app/route.ts';
 import { can, canUndo, isHandedOver, membersQuery, standing } from '../data/node.ts';
 import { Opens } from '../parts/opens.tsx';
 import { opened, WithCommands, withEndMark } from '../parts/sentence.tsx';
@@ -19,7 +19,7 @@ type Control = Opening | { readonly text: string; readonly href: string };
 /** The member that the advice is about. `hasOthers`: it is the first of several with the same failure. */
 type About = (MemberName & { readonly hasOthers?: boolean }) | undefined;
 
-function link(text: string, view: View, find: string | null = null): Control {
+function link(text: string, view: ViewName, find: string | null = null): Control {
   return { text, href: addressOf(view, { options: { find } }) };
 }
 
@@ -200,13 +200,13 @@ export function actionsOf(note: string, advice: readonly Wording[] = []): readon
   return advice.find(({ text }) => text === note)?.actions;
 }
 
-interface AdviceProps {
+interface AdviceTextProps {
   readonly text: string;
   readonly actions: readonly Action[] | undefined;
   readonly member?: About;
 }
 
-export function Advice({ text: given, actions = [], member }: AdviceProps) {
+export function AdviceText({ text: given, actions = [], member }: AdviceTextProps) {
   const text = opened(given);
   const inline: JSX.Element[] = [];
   const appended: JSX.Element[] = [];

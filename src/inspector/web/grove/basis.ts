@@ -2,15 +2,15 @@
  * What a dialog's change was decided on: the version that its content came from. Before the page publishes on
  * top of a later version, it looks for the changes of others that it would overwrite, and shows those first.
  */
+
 import type { Signal } from '@preact/signals';
-import type { HistoryChange } from '../../contract.ts';
+import type { HistoryChange, MemberName } from '../../contract.ts';
 import type { Basis, Since } from '../data/changes.ts';
-import type { Member } from '../data/node.ts';
-import { forLevel, type Level, levelKey } from '../params/values.ts';
+import { forLevel, levelKey, type ValueLevel } from '../params/values.ts';
 import { decidedOn } from './dialog-state.ts';
 import { authorOf } from './history-words.ts';
 
-type Place = Level & { readonly name: string };
+type Place = ValueLevel & { readonly name: string };
 
 const shownCharactersMax = 80;
 const namedMax = 20;
@@ -58,7 +58,7 @@ function endedTrial(line: HistoryChange): readonly number[] {
 }
 
 /** Names the newest rename or revocation of a member; null without one. */
-export function changeOfMember({ fingerprint, label }: Member, { versions }: Since): string | null {
+export function changeOfMember({ fingerprint, label }: MemberName, { versions }: Since): string | null {
   for (const entry of versions) {
     const own = entry.changes
       .filter((line) => 'label' in line)

@@ -2,8 +2,8 @@
 
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { Json, MethodName } from '../../contract.ts';
-import { type Member, membership } from '../data/node.ts';
+import type { Json, MemberName, MethodName } from '../../contract.ts';
+import { membership } from '../data/node.ts';
 
 /** The version that is taken back. */
 export type UndoTarget = { readonly seq: number };
@@ -11,13 +11,13 @@ export type UndoTarget = { readonly seq: number };
 export type OpenDialog =
   | { readonly kind: 'choose-standby' | 'no-standby' | 'take-back' | 'take-over' }
   | { readonly kind: 'found-again' | 'recovery-key' }
-  | { readonly kind: 'standby' | 'hand-over' | 'revoke'; readonly member: Member }
+  | { readonly kind: 'standby' | 'hand-over' | 'revoke'; readonly member: MemberName }
   | { readonly kind: 'given'; readonly dialog: JSX.Element }
   | { readonly kind: 'add-machines' }
   | { readonly kind: 'undo'; readonly target: UndoTarget }
-  | { readonly kind: 'restart' | 'diagnose'; readonly app: string; readonly member: Member }
+  | { readonly kind: 'restart' | 'diagnose'; readonly app: string; readonly member: MemberName }
   /** Without `app` all apps, and without `member` all members. */
-  | { readonly kind: 'retry'; readonly app?: string | undefined; readonly member?: Member | undefined }
+  | { readonly kind: 'retry'; readonly app?: string | undefined; readonly member?: MemberName | undefined }
   /** `advised.on`: a group, the start of a member's fingerprint, or undefined for the whole grove. */
   | {
       readonly kind: 'rollback';
@@ -27,7 +27,7 @@ export type OpenDialog =
   | ({ readonly kind: 'revert' } & RevertTarget)
   /** `version`: a number, or the beginning of the hash of a version that the grove went on without. */
   | { readonly kind: 'revert-one'; readonly version: string }
-  | { readonly kind: 'groups'; readonly members: readonly Member[]; readonly done?: () => void }
+  | { readonly kind: 'groups'; readonly members: readonly MemberName[]; readonly done?: () => void }
   /** One request, after a question. */
   | {
       readonly kind: 'confirm';
@@ -40,7 +40,7 @@ export type OpenDialog =
       readonly kind: 'init' | 'join' | 'join-instead' | 'leave' | 'accept-jump';
     }
   | { readonly kind: 'invite'; readonly label?: string | undefined }
-  | { readonly kind: 'rename' | 'invitation' | 'add-address'; readonly member: Member };
+  | { readonly kind: 'rename' | 'invitation' | 'add-address'; readonly member: MemberName };
 
 export type DialogOf<Kind extends OpenDialog['kind']> = OpenDialog & { readonly kind: Kind };
 

@@ -7,7 +7,7 @@ import { Find, isFinding, isFound } from '../grove/find.tsx';
 import { authorOf } from '../grove/history-words.ts';
 import { Loaded, useLast } from '../parts/loaded.tsx';
 import { InGrove, View } from '../parts/view.tsx';
-import { Timeline } from './timeline.tsx';
+import { HistoryTimeline } from './timeline.tsx';
 
 const versionsAtFirst = 25;
 const versionsMore = 100;
@@ -33,7 +33,7 @@ function Versions() {
           return (
             <>
               {found.length === 0 && !isLoading && <p class="empty">No version matches.</p>}
-              <Timeline entries={found} foldsTrials={!isFinding()} />
+              <HistoryTimeline entries={found} foldsTrials={!isFinding()} />
               {hasOlder ? (
                 <button
                   type="button"

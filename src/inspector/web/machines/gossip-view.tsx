@@ -5,7 +5,7 @@
 import '../styles/gossip.css';
 import type { ComponentChildren } from 'preact';
 import { naturalOrder } from '../../../support/text/index.ts';
-import type { PeerRow, ReportsGossip, TreeGossip } from '../../contract.ts';
+import type { PeerLinksRow, ReportsGossip, TreeGossip } from '../../contract.ts';
 import { contexts } from '../data/live.ts';
 import { about, nameOf } from '../data/node.ts';
 import { counted } from '../data/plain-words.ts';
@@ -120,8 +120,8 @@ function wayOf({ leader, rank }: ReportsGossip, hop: string | null): string {
 
 /** By name, so that a peer keeps its row when its link changes. The rows that count peers come last. */
 function boxesOf<Kind>(
-  rows: readonly PeerRow<Kind>[],
-  describe: (row: PeerRow<Kind>) => Omit<Box, 'name'>,
+  rows: readonly PeerLinksRow<Kind>[],
+  describe: (row: PeerLinksRow<Kind>) => Omit<Box, 'name'>,
 ): Box[] {
   return rows
     .map((row) => ({

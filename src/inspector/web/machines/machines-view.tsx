@@ -19,7 +19,7 @@ import {
   addressOfPart,
   followAddress,
   isGossipActor,
-  type Part,
+  type MachinesPart,
   part,
   parts,
   selectedActor,
@@ -31,7 +31,7 @@ import {
 import { SequenceView } from './sequence-view.tsx';
 import { isDropping, openFirstTrace, openTraceFile, TraceTools } from './trace-files.tsx';
 
-const partTitles: { readonly [name in Part]: string } = {
+const partTitles: { readonly [name in MachinesPart]: string } = {
   events: 'Events',
   chart: 'Chart',
   gossip: 'Gossip',

@@ -11,12 +11,12 @@ import { liveTimeline } from '../data/live.ts';
 import { isAppFailing, refusesValue } from '../data/node.ts';
 import { notRecorded, type Timeline, type TimelineActor } from '../data/timeline.ts';
 import { appOf, baseName } from './actor-names.ts';
-import { type Tone, toneOf } from './meanings.ts';
+import { type StateTone, toneOf } from './meanings.ts';
 import { openFilter } from './sequence-model.ts';
 
 /** `actors` and `details` have a screen of their own on a phone only. */
 export const parts = ['events', 'chart', 'gossip', 'all', 'actors', 'details'] as const;
-export type Part = (typeof parts)[number];
+export type MachinesPart = (typeof parts)[number];
 
 /** The actors without states, and the titles of their drawings. */
 export const gossipActors = { tree: 'Versions', reports: 'Reports' };
@@ -40,7 +40,7 @@ export const wantedActor = computed(() => {
   return gossiping ?? (addressedPart.value === 'gossip' ? 'tree' : actor) ?? null;
 });
 /** The gossip view takes the place of the charts that its actors lack. A trace holds no links to draw. */
-export const part = computed((): Part => {
+export const part = computed((): MachinesPart => {
   const addressed = addressedPart.value;
   if (addressed !== 'chart' && addressed !== 'gossip') return addressed;
   return timeline.value.isLive && isGossipActor(wantedActor.value) ? 'gossip' : 'chart';
@@ -59,7 +59,7 @@ export const selectedState = signal<string | null>(null);
 
 /** The address of a part. Without `selected`, the present actor or machine stays. */
 export function addressOfPart(
-  name: Part,
+  name: MachinesPart,
   selected: { readonly actor: string } | { readonly machine: string } | null,
 ): string {
   return addressOf('machines', { path: [name], options: selected ?? route.value.options });
@@ -178,7 +178,7 @@ export function actorsAtCursor(shown: Timeline): readonly TimelineActor[] {
 export function toneOfActor(
   { name, machine, ended }: TimelineActor,
   value: StateValue | null,
-): Tone | 'unknown' {
+): StateTone | 'unknown' {
   if (value === notRecorded) return 'unknown';
   const tone = toneOf(value, machine, ended !== null);
   const app = name.slice('app.'.length);

@@ -4,7 +4,7 @@ import { download } from '../parts/download.ts';
 import { Icon } from '../parts/icon.tsx';
 import { clockText } from '../parts/time.tsx';
 import type { Lifeline } from './actor-names.ts';
-import { type Subject, subjects } from './event-subjects.ts';
+import { type EventSubject, subjects } from './event-subjects.ts';
 import { toJsonLines, toMermaid } from './export.ts';
 import { cursor, filter, followNewest, timeline } from './selection.ts';
 import { openFilter, type SequenceFilter, type SequenceRows } from './sequence-model.ts';
@@ -124,7 +124,7 @@ function Filters({ lines }: { readonly lines: readonly Lifeline[] }) {
   );
 }
 
-export function Subjects({ counts }: { readonly counts: ReadonlyMap<Subject, number> }) {
+export function Subjects({ counts }: { readonly counts: ReadonlyMap<EventSubject, number> }) {
   const { folded } = filter.value;
   return (
     <fieldset class="subjects" aria-label="Colours, and the events that are shown">

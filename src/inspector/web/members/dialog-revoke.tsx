@@ -1,6 +1,8 @@
 /** Revoking a member, with what that does not end. It can sign a recovery, like the dialogs about leaders. */
+
 import { useState } from 'preact/hooks';
-import { type Member, status, succession } from '../data/node.ts';
+import type { MemberName } from '../../contract.ts';
+import { status, succession } from '../data/node.ts';
 import { namesOf } from '../data/plain-words.ts';
 import { notLoaded } from '../data/query.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
@@ -9,7 +11,7 @@ import { groupsQuery, valuesQuery } from '../params/values.ts';
 import { Tick } from '../parts/tick.tsx';
 
 // g[impl removal.revoke]
-export function RevokeDialog({ member: { fingerprint, label } }: { readonly member: Member }) {
+export function RevokeDialog({ member: { fingerprint, label } }: { readonly member: MemberName }) {
   const [key, setKey] = useState('');
   const [isDestroyed, setDestroyed] = useState(false);
   const [keepsToken, setKeepsToken] = useState(false);
@@ -54,8 +56,8 @@ export function RevokeDialog({ member: { fingerprint, label } }: { readonly memb
   );
 }
 
-function Dropped({ fingerprint }: Pick<Member, 'fingerprint'>) {
-  const isIt = (member?: Member) => member?.fingerprint === fingerprint;
+function Dropped({ fingerprint }: Pick<MemberName, 'fingerprint'>) {
+  const isIt = (member?: MemberName) => member?.fingerprint === fingerprint;
   const values = namesOf(valuesQuery.value.value?.filter(({ member }) => isIt(member)));
   const groups = namesOf(groupsQuery.value.value?.filter(({ members }) => members.some(isIt)));
   const parts = [values && `its own values of ${values}`, groups && `its place in ${groups}`].filter(Boolean);

@@ -1,8 +1,10 @@
 /** Founding, leaving, renaming, and a member's address. */
+
 import { useState } from 'preact/hooks';
 import { plainLabel } from '../../../support/text/index.ts';
+import type { MemberName } from '../../contract.ts';
 import { useDraft } from '../data/drafts.ts';
-import { about, type Member, membership } from '../data/node.ts';
+import { about, membership } from '../data/node.ts';
 import { changeOfMember } from '../grove/basis.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { Field } from '../parts/field.tsx';
@@ -64,7 +66,7 @@ export function LeaveDialog() {
   );
 }
 
-export function RenameDialog({ member }: { readonly member: Member }) {
+export function RenameDialog({ member }: { readonly member: MemberName }) {
   const draft = useDraft(`rename ${member.fingerprint}`, member.label);
   const { typed: label, change: setLabel } = draft;
   const replacement = useReplacement(member.fingerprint, label);
@@ -84,7 +86,7 @@ export function RenameDialog({ member }: { readonly member: Member }) {
   );
 }
 
-export function AddAddressDialog({ member: { fingerprint, label } }: { readonly member: Member }) {
+export function AddAddressDialog({ member: { fingerprint, label } }: { readonly member: MemberName }) {
   const draft = useDraft(`address ${fingerprint}`, '');
   const { typed: address, change: setAddress } = draft;
   return (

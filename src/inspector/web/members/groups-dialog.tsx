@@ -1,18 +1,21 @@
 /** Adds members to a group or takes them out of one, in one version. */
+
 import { useState } from 'preact/hooks';
 import { plainLabel } from '../../../support/text/index.ts';
+import type { MemberName } from '../../contract.ts';
 import { useDraft } from '../data/drafts.ts';
-import { type Member, stillMembers } from '../data/node.ts';
+import { stillMembers } from '../data/node.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
 import type { DialogOf } from '../grove/dialog-state.ts';
-import { type Group, groupsQuery } from '../params/values.ts';
+import { groupsQuery, type ListedGroup } from '../params/values.ts';
 import { Field } from '../parts/field.tsx';
 import { GroupField } from './group-field.tsx';
 
 export function GroupsDialog({ members: opened, done }: DialogOf<'groups'>) {
   const members = stillMembers(opened);
   const keys = new Set(members.map(({ fingerprint }) => fingerprint));
-  const chosenIn = (group?: Group) => group?.members.filter(({ fingerprint }) => keys.has(fingerprint)) ?? [];
+  const chosenIn = (group?: ListedGroup) =>
+    group?.members.filter(({ fingerprint }) => keys.has(fingerprint)) ?? [];
   const groups = (groupsQuery.value.value ?? []).filter((group) => chosenIn(group).length > 0);
   const present = groups.map(({ name }) => name);
   const [adds, setAdds] = useState(true);
@@ -21,7 +24,8 @@ export function GroupsDialog({ members: opened, done }: DialogOf<'groups'>) {
   const [left, setLeft] = useState('');
   const group = adds ? plainLabel(joined) : left;
   const concerned = adds ? members : chosenIn(groups.find(({ name }) => name === left));
-  const who = (list: readonly Member[]) => (list.length === 1 ? list[0]?.label : `${list.length} members`);
+  const who = (list: readonly MemberName[]) =>
+    list.length === 1 ? list[0]?.label : `${list.length} members`;
   function chooseWay(isAdding: boolean): void {
     setAdds(isAdding);
     setLeft(present[0] ?? '');

@@ -1,14 +1,13 @@
 /** The dialog for inviting a node: first its fingerprint and label, then the invite as text and QR code. */
 
 import { useEffect, useState } from 'preact/hooks';
-import type { OperatorRefusal, ResultOf } from '../../contract.ts';
+import type { MemberName, OperatorRefusal, ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';
-import type { Member } from '../data/node.ts';
 import { request } from '../data/request.ts';
 import { basisOf } from '../grove/basis.ts';
 import type { DialogOf } from '../grove/dialog-state.ts';
-import { ActionForm, Refusal } from '../parts/action-form.tsx';
+import { ActionForm, RefusalMessage } from '../parts/action-form.tsx';
 import { copyText } from '../parts/copy.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
@@ -61,7 +60,7 @@ export function InviteDialog({ label: replaced = '' }: DialogOf<'invite'>) {
 }
 
 /** Shows a member's invite again, in case its operator never received the first copy. */
-export function InvitationDialog({ member }: { readonly member: Member }) {
+export function InvitationDialog({ member }: { readonly member: MemberName }) {
   const { fingerprint, label } = member;
   const [invited, setInvited] = useState<Invited | null>(null);
   const [refusal, setRefusal] = useState<OperatorRefusal | null>(null);
@@ -79,7 +78,7 @@ export function InvitationDialog({ member }: { readonly member: Member }) {
   if (invited !== null) return <Invitation label={label} invited={invited} />;
   return (
     <Dialog title={`The invite of ${label}`}>
-      {refusal === null ? <p>Asking the node…</p> : <Refusal refusal={refusal} />}
+      {refusal === null ? <p>Asking the node…</p> : <RefusalMessage refusal={refusal} />}
     </Dialog>
   );
 }

@@ -2,10 +2,12 @@
  * The field for a member's label. If another member has that label, the operator confirms that the other
  * machine is to be removed.
  */
+
 import { useState } from 'preact/hooks';
 import { shortFingerprint } from '../../../node/protocol/index.ts';
 import { plainFingerprint, plainLabel } from '../../../support/text/index.ts';
-import { type Member, members, membership } from '../data/node.ts';
+import type { MemberName } from '../../contract.ts';
+import { members, membership } from '../data/node.ts';
 import { Field } from '../parts/field.tsx';
 import { Tick } from '../parts/tick.tsx';
 
@@ -30,7 +32,7 @@ export function useReplacement(fingerprint: string, label: string) {
 }
 
 /** The leader cannot be replaced, and the node's refusal says so. */
-function holderOf(label: string, fingerprint: string): Member | null {
+function holderOf(label: string, fingerprint: string): MemberName | null {
   const leader = membership.value?.leader_fp;
   const wanted = plainLabel(label).toLowerCase();
   const holder = members.value.find(

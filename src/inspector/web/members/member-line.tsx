@@ -7,7 +7,7 @@ import { isStandby } from '../data/node.ts';
 import { query } from '../data/query.ts';
 import { categoryTones } from '../data/verdict.ts';
 import { AppLine, AppsTable } from '../fleet/app-line.tsx';
-import { Advice } from '../grove/advice.tsx';
+import { AdviceText } from '../grove/advice.tsx';
 import { leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { ShortHex } from '../parts/copy.tsx';
 import { Fact } from '../parts/fact.tsx';
@@ -105,10 +105,10 @@ function Details({ member, status }: MemberProps) {
         )}
         {next !== null && (
           <Fact name="What to do">
-            <Advice text={capitalised(next)} actions={member.actions} member={member} />
+            <AdviceText text={capitalised(next)} actions={member.actions} member={member} />
           </Fact>
         )}
-        {member.stand !== 'revoked' && <MemberApps member={member} />}
+        {member.stand !== 'revoked' && <MemberAppFacts member={member} />}
         <Fact name="Has">
           {seq === null ? <span class="faint">no version that this node knows of</span> : `version ${seq}`}
         </Fact>
@@ -200,7 +200,7 @@ function Actions({ member, status }: MemberProps) {
 }
 
 /** The entries of an unfolded member for its apps, machine, host name and addresses. */
-export function MemberApps({ member }: { readonly member: MemberName }) {
+export function MemberAppFacts({ member }: { readonly member: MemberName }) {
   const reading = query('/grove/members/show', { member: member.fingerprint }).value;
   const shown = reading.value;
   return (

@@ -4,12 +4,12 @@
  */
 
 import { useEffect, useState } from 'preact/hooks';
-import type { MemberRow, MembersPage, MembersWanted } from '../../contract.ts';
-import { type Member, membersPageQuery } from '../data/node.ts';
+import type { MemberName, MemberRow, MembersPage, MembersWanted } from '../../contract.ts';
+import { membersPageQuery } from '../data/node.ts';
 import { Opens } from '../parts/opens.tsx';
 
 /** By fingerprint. */
-export type Chosen = ReadonlyMap<string, Member>;
+export type Chosen = ReadonlyMap<string, MemberName>;
 
 export function withChoice(chosen: Chosen, members: readonly MemberRow[], isChosen: boolean): Chosen {
   const next = new Map(chosen);

@@ -2,10 +2,10 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { recoveryKeyFileText, signerOfSeed } from '../../../node/protocol/index.ts';
-import type { PeerStatus, ResultOf } from '../../contract.ts';
+import type { MemberName, PeerStatus, ResultOf } from '../../contract.ts';
 import { dismissNotice, notify } from '../app/notices.tsx';
 import { randomHex } from '../data/changes.ts';
-import { isStandby, type Member, nameOf, status, succession } from '../data/node.ts';
+import { isStandby, nameOf, status, succession } from '../data/node.ts';
 import { query } from '../data/query.ts';
 import { request } from '../data/request.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
@@ -22,7 +22,7 @@ import { RecoveryKeyField, recoveryParams, recoveryProblem } from './recovery-ke
 const linksQuery = query<readonly PeerStatus[]>('/page/links');
 
 /** Adds a standby, or removes it. */
-export function StandbyDialog({ member: { fingerprint, label } }: { readonly member: Member }) {
+export function StandbyDialog({ member: { fingerprint, label } }: { readonly member: MemberName }) {
   const [wasStandby] = useState(isStandby(fingerprint));
   if (wasStandby) {
     return (
@@ -75,7 +75,7 @@ export function NoStandbyDialog() {
   );
 }
 
-export function HandOverDialog({ member: { fingerprint, label } }: { readonly member: Member }) {
+export function HandOverDialog({ member: { fingerprint, label } }: { readonly member: MemberName }) {
   const [key, setKey] = useState('');
   return (
     <ChangeDialog

@@ -7,7 +7,7 @@ import { ctlStep } from '../../../node/protocol/index.ts';
 import type { MemberName, SharedFailure } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
 import { query } from '../data/query.ts';
-import { Advice } from '../grove/advice.tsx';
+import { AdviceText } from '../grove/advice.tsx';
 import { Fact } from '../parts/fact.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { MemberLink } from '../parts/member-link.tsx';
@@ -34,16 +34,16 @@ export function Failure({
           {hasDetails && first && <Printed failure={failure} member={first} />}
         </Fact>
         <Fact name="Next">
-          <Advice text={capitalised(next ?? 'wait')} actions={actions} member={first} />
+          <AdviceText text={capitalised(next ?? 'wait')} actions={actions} member={first} />
         </Fact>
         {way_back?.next && (
           <Fact name="Or">
-            <Advice text={capitalised(way_back.next)} actions={way_back.actions} member={first} />
+            <AdviceText text={capitalised(way_back.next)} actions={way_back.actions} member={first} />
           </Fact>
         )}
         {way_back === undefined && cause_seq !== undefined && (
           <Fact name="Or">
-            <Advice {...ctlStep('undo', String(cause_seq))} />
+            <AdviceText {...ctlStep('undo', String(cause_seq))} />
           </Fact>
         )}
       </dl>

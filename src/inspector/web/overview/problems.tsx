@@ -1,6 +1,6 @@
 /** The node's problems, the removal of the node before all others, and advice for a healthy node. */
 import type { GroveStatus } from '../../contract.ts';
-import { Advice } from '../grove/advice.tsx';
+import { AdviceText } from '../grove/advice.tsx';
 import type { StatusInGrove } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
 
@@ -19,7 +19,7 @@ export function Problems({ status }: { readonly status: GroveStatus }) {
           <div>
             <h2>{title}</h2>
             <p>
-              <Advice text={message} actions={actions} />
+              <AdviceText text={message} actions={actions} />
             </p>
           </div>
         </div>
@@ -37,7 +37,7 @@ export function Advices({ status: { advice = [] } }: { readonly status: StatusIn
       <ul class="advice">
         {advice.map(({ code, title, message, actions }) => (
           <li key={`${code} ${message}`} data-advice={code}>
-            <strong>{title}:</strong> <Advice text={message} actions={actions} />
+            <strong>{title}:</strong> <AdviceText text={message} actions={actions} />
           </li>
         ))}
       </ul>

@@ -3,7 +3,7 @@
 import type { GroveStanding, MemberRow, RolloutSentence } from '../../contract.ts';
 import { Revert, Undo } from '../app/strip.tsx';
 import { categoryTones, leaderVerdict } from '../data/verdict.ts';
-import { Advice } from '../grove/advice.tsx';
+import { AdviceText } from '../grove/advice.tsx';
 import { CategoryBar, Counts } from '../parts/counts.tsx';
 import { MemberLink } from '../parts/member-link.tsx';
 import { capitalised } from '../parts/sentence.tsx';
@@ -24,7 +24,7 @@ export function Standing({ standing }: { readonly standing: GroveStanding }) {
       </p>
       {first.next !== null && (
         <p class="next">
-          <Advice text={capitalised(first.next)} actions={first.actions} />
+          <AdviceText text={capitalised(first.next)} actions={first.actions} />
         </p>
       )}
       {is_complete && (
@@ -74,7 +74,7 @@ function Line({ line: { text, next, actions = [], mood }, member }: LineProps) {
       </p>
       {next !== null && isAdvised && (
         <p class="next">
-          <Advice text={capitalised(next)} actions={actions} member={member} />
+          <AdviceText text={capitalised(next)} actions={actions} member={member} />
         </p>
       )}
       {causeSeq != null &&

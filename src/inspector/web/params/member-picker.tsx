@@ -5,11 +5,11 @@ import { membersQuery } from '../data/node.ts';
 import { Field } from '../parts/field.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { Tick } from '../parts/tick.tsx';
-import type { Group } from './values.ts';
+import type { ListedGroup } from './values.ts';
 
 interface MemberPickerProps {
   readonly legend: string;
-  readonly groups?: readonly Group[];
+  readonly groups?: readonly ListedGroup[];
   /** Fingerprints, and names of groups. */
   readonly chosen: readonly string[];
   readonly change: (chosen: readonly string[]) => void;

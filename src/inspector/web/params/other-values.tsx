@@ -5,10 +5,10 @@
 import { someOf } from '../../../node/protocol/index.ts';
 import { Tick } from '../parts/tick.tsx';
 import { hasSecretKind, kindFor, type TypedValue } from './typed-value.ts';
-import { forLevel, levelKey, levelParams, type Value, valuesNamed } from './values.ts';
+import { forLevel, type ListedValue, levelKey, levelParams, valuesNamed } from './values.ts';
 
-function plainOthers(typed: TypedValue): readonly Value[] {
-  const isOther = (value: Value) => value.tried !== true && levelKey(value) !== levelKey(typed.level);
+function plainOthers(typed: TypedValue): readonly ListedValue[] {
+  const isOther = (value: ListedValue) => value.tried !== true && levelKey(value) !== levelKey(typed.level);
   return hasSecretKind(typed)
     ? valuesNamed(typed.name).filter((value) => isOther(value) && !hasSecretKind(value))
     : [];

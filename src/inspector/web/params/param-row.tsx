@@ -3,8 +3,8 @@
 import { useState } from 'preact/hooks';
 import { listedValue } from '../../../node/protocol/index.ts';
 import { naturalOrder } from '../../../support/text/index.ts';
+import type { MemberName } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
-import type { Member } from '../data/node.ts';
 import { counted } from '../data/plain-words.ts';
 import { isFound } from '../grove/find.tsx';
 import { isolated } from '../history/change-list.tsx';
@@ -15,13 +15,13 @@ import { MemberLink } from '../parts/member-link.tsx';
 import { Opens } from '../parts/opens.tsx';
 import { SetDialog, UnsetDialog } from './set-dialog.tsx';
 import { hasSecretKind } from './typed-value.ts';
-import { forLevel, levelKey, type Value, valuesNamed } from './values.ts';
+import { forLevel, type ListedValue, levelKey, valuesNamed } from './values.ts';
 
 interface ParamRowProps {
   readonly name: string;
-  readonly values: readonly Value[];
+  readonly values: readonly ListedValue[];
   /** The member whose values are listed. */
-  readonly holder: Member | undefined;
+  readonly holder: MemberName | undefined;
   readonly canChange: boolean;
 }
 
@@ -77,13 +77,13 @@ export function ParamRow({ name, values, holder, canChange }: ParamRowProps) {
   );
 }
 
-function rankOf({ tried, group, member }: Value): number {
+function rankOf({ tried, group, member }: ListedValue): number {
   if (group === undefined && member === undefined && tried !== true) return 0;
   return tried === true ? 1 : group !== undefined ? 2 : 3;
 }
 
 interface LevelRowProps extends Pick<ParamRowProps, 'holder'> {
-  readonly value: Value;
+  readonly value: ListedValue;
   readonly isOnly: boolean;
   readonly canChange: boolean;
 }

@@ -20,11 +20,11 @@ import { SeveralDialog } from './several-dialog.tsx';
 import { TrialPanel } from './trial-panel.tsx';
 import {
   groupsQuery,
-  type Level,
+  type ListedValue,
   levelKey,
   levelName,
   levelsFound,
-  type Value,
+  type ValueLevel,
   valuesQuery,
 } from './values.ts';
 
@@ -42,7 +42,7 @@ function Params() {
   const level = levels?.length === 1 ? levels[0] : undefined;
   // The editors need all values, whichever are listed.
   const isLoaded = valuesQuery.value.value !== null;
-  const reading: Query<readonly Value[]> =
+  const reading: Query<readonly ListedValue[]> =
     on === '' || level === undefined ? valuesQuery : query('/grove/params', { on: levelKey(level) });
   const byName = groupedBy(reading.value.value ?? [], ({ name }) => name);
   const params = [...byName].toSorted(([a], [b]) => naturalOrder(a, b));
@@ -120,7 +120,7 @@ function Params() {
 }
 
 /** In place of the params, until the text finds exactly one member or group. */
-function WhichLevel({ levels }: { readonly levels: readonly Level[] | null }) {
+function WhichLevel({ levels }: { readonly levels: readonly ValueLevel[] | null }) {
   if (levels === null) return <p class="empty">Loading the members…</p>;
   const ordered = levels.toSorted((a, b) => naturalOrder(levelName(a), levelName(b)));
   return (

@@ -29,10 +29,10 @@ import { awaitsMembers, LevelField, NameField, ValueField } from './value-fields
 import {
   forLevel,
   groupsQuery,
+  type ListedValue,
   levelKey,
   levelParams,
   meantName,
-  type Value,
   valueOn,
   valuesNamed,
 } from './values.ts';
@@ -148,7 +148,7 @@ function Overridden({ name }: { readonly name: string }) {
   return <p class="hint">Except for {counted(count, 'member')} with a group’s or an own value.</p>;
 }
 
-export function UnsetDialog({ value }: { readonly value: Value }) {
+export function UnsetDialog({ value }: { readonly value: ListedValue }) {
   const [options, setOptions] = useState(plainPublish);
   const { name } = value;
   return (

@@ -17,7 +17,7 @@ import {
   withoutSecret,
 } from './typed-value.ts';
 import { awaitsMembers, LevelField, NameField, ValueField } from './value-fields.tsx';
-import { type Level, levelParams, meantName, valueOn } from './values.ts';
+import { levelParams, meantName, type ValueLevel, valueOn } from './values.ts';
 
 type Row = TypedValue & { readonly isUnset: boolean };
 
@@ -25,7 +25,7 @@ type Row = TypedValue & { readonly isUnset: boolean };
 const rowsMax = 20;
 
 export function SeveralDialog() {
-  const blank = (level: Level): Row => ({ ...typedOf('', level), isUnset: false });
+  const blank = (level: ValueLevel): Row => ({ ...typedOf('', level), isUnset: false });
   const begin = { rows: [blank({}), blank({})], options: plainPublish };
   const draft = useDraft('several', begin, (typed) => ({ ...typed, rows: typed.rows.map(withoutSecret) }));
   const { rows, options } = draft.typed;

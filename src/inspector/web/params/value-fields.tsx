@@ -1,16 +1,18 @@
 /** The fields for one value of the grove: its name, its level, and its text, masked if it is a secret. */
+
 import { useLayoutEffect } from 'preact/hooks';
 import { isName } from '../../../node/protocol/index.ts';
 import { naturalOrder } from '../../../support/text/index.ts';
+import type { MemberName } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
-import { type Member, membersQuery } from '../data/node.ts';
+import { membersQuery } from '../data/node.ts';
 import { counted } from '../data/plain-words.ts';
 import { closeDialog } from '../grove/dialog-state.ts';
 import { Choice } from '../parts/choice.tsx';
 import { Field } from '../parts/field.tsx';
 import { SecretEditor, ValueEditor } from '../parts/value-editor.tsx';
 import { hasSecretKind, moved, type TypedValue, withKind } from './typed-value.ts';
-import { groupsQuery, type Level, meantName, valueOn, valuesNamed, valuesQuery } from './values.ts';
+import { groupsQuery, meantName, type ValueLevel, valueOn, valuesNamed, valuesQuery } from './values.ts';
 
 interface FieldProps {
   readonly label: string;
@@ -78,8 +80,8 @@ export function ValueField({ label, typed, change, isRequired = true }: FieldPro
 }
 
 interface LevelProps {
-  readonly level: Level;
-  readonly change: (level: Level) => void;
+  readonly level: ValueLevel;
+  readonly change: (level: ValueLevel) => void;
 }
 
 const blankLevels = {
@@ -132,7 +134,7 @@ function GroupField({ level, change }: LevelProps) {
 }
 
 /** The typed member cannot be looked up yet. */
-export function awaitsMembers({ member }: Level): boolean {
+export function awaitsMembers({ member }: ValueLevel): boolean {
   return member?.fingerprint === '' && membersQuery.value.value === null;
 }
 
@@ -171,7 +173,7 @@ function MemberField({ level, change }: LevelProps) {
 }
 
 /** By the label as it is written, else in any case, else by the beginning of a fingerprint. */
-function membersMeant(members: readonly Member[], text: string): readonly Member[] {
+function membersMeant(members: readonly MemberName[], text: string): readonly MemberName[] {
   const lower = text.toLowerCase();
   const ways = [
     members.filter(({ label }) => label === text),

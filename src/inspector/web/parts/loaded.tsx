@@ -4,12 +4,12 @@
  */
 import type { ComponentChildren } from 'preact';
 import { useRef } from 'preact/hooks';
-import { type Query, type Reading, silentSince } from '../data/query.ts';
+import { type Query, type QueryState, silentSince } from '../data/query.ts';
 import { Sentence } from './sentence.tsx';
 import { Age } from './time.tsx';
 
 interface LoadedProps<Value> {
-  readonly of: Query<Value> | Reading<Value>;
+  readonly of: Query<Value> | QueryState<Value>;
   /** For the messages: `the params`. */
   readonly what: string;
   readonly children: (value: Value) => ComponentChildren;
@@ -47,7 +47,7 @@ export function Loaded<Value>({ of, what, children }: LoadedProps<Value>) {
 }
 
 /** While a query with other params loads, the previous answer stays on the screen. */
-export function useLast<Value>({ value: reading }: Query<Value>): Reading<Value> {
+export function useLast<Value>({ value: reading }: Query<Value>): QueryState<Value> {
   const last = useRef(reading);
   if (reading.value !== null || reading.refusal !== null || silentSince.value !== null)
     last.current = reading;

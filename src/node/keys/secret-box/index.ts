@@ -10,7 +10,7 @@ import { createCipheriv, createDecipheriv, createHash, type DecipherGCM, randomB
 import { closeSync, constants, fstatSync, lstatSync, openSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { createFileDurably, errorCode } from '../../../support/files/index.ts';
-import type { SecretBox, SecretFailure, SecretPlace } from '../../ports/index.ts';
+import type { SecretBox, SecretFailure, SecretOwner } from '../../ports/index.ts';
 import type { Result } from '../../protocol/types.ts';
 
 export const secretKeyFileName = 'apps.key';
@@ -91,7 +91,7 @@ export function isSealedWith(key: Buffer, sealed: string): boolean {
 
 const howToRecover = 'restore it from a backup, or set the secret anew';
 
-function unseal(cipher: DecipherGCM, data: Buffer, place: SecretPlace): Result<string, SecretFailure> {
+function unseal(cipher: DecipherGCM, data: Buffer, place: SecretOwner): Result<string, SecretFailure> {
   cipher.setAAD(boundTo(place));
   cipher.setAuthTag(data.subarray(-tagBytes));
   try {
@@ -107,7 +107,7 @@ function unseal(cipher: DecipherGCM, data: Buffer, place: SecretPlace): Result<s
  * Builds the associated data for AES-GCM, which ties an encrypted value to its app and param. The names are
  * encoded as JSON, so that the result is unambiguous whatever characters they contain.
  */
-function boundTo({ app, param }: SecretPlace): Buffer {
+function boundTo({ app, param }: SecretOwner): Buffer {
   return Buffer.from(JSON.stringify(['seedling app param', app, param]));
 }
 

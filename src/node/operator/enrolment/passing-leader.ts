@@ -16,7 +16,7 @@ import {
 } from '../../protocol/index.ts';
 import { allowanceOf } from './allowance.ts';
 import { enrolmentLimits } from './limits.ts';
-import { answerText, askService, enrolMethod, type Outcome } from './requests.ts';
+import { answerText, askService, type EnrolmentOutcome, enrolMethod } from './requests.ts';
 import type { EnrolmentService } from './service.ts';
 
 export interface Passing {
@@ -120,7 +120,7 @@ function shortInvite({ inviters, names = [], ...grove }: Invite): Invite {
   return { ...grove, inviters: inviters.slice(0, invitersMax), names: names.slice(0, namesMax) };
 }
 
-function shortRefusal(outcome: Outcome): Outcome {
+function shortRefusal(outcome: EnrolmentOutcome): EnrolmentOutcome {
   if (outcome.ok) return outcome;
   const { code, message } = outcome.reason;
   return { ok: false, reason: { code, message: printable(message, refusalCharactersMax) } };

@@ -6,7 +6,7 @@
 
 export type Written =
   { readonly ok: true; readonly text: string } | { readonly ok: false; readonly problem: string };
-export type Helper = (value: string) => Written;
+export type QuotingHelper = (value: string) => Written;
 
 /**
  * Matches the control characters (C0, DEL and C1), and the two Unicode separators that some parsers treat as
@@ -40,14 +40,14 @@ const xmlEntities: { readonly [character: string]: string } = {
 const lineProblem = 'has a line break or a control character';
 
 /** `{{name}}`: inserts the value unchanged and refuses line breaks. */
-export const plainHelper: Helper = (value) =>
+export const plainHelper: QuotingHelper = (value) =>
   breaksLine.test(value)
     ? refuse(
         `${lineProblem}: write {{name | shell}} or {{name | json}} to quote it, or {{{name}}} to take it as it is`,
       )
     : write(value);
 
-export const helpers: { readonly [name: string]: Helper } = {
+export const helpers: { readonly [name: string]: QuotingHelper } = {
   /** Quotes the value as one word of a POSIX shell. */
   shell: (value) =>
     value.includes('\0')

@@ -69,7 +69,7 @@ interface RefusedVerdict {
   readonly detail: string;
 }
 
-export interface Judged {
+export interface JudgedPayload {
   /** The number and hash of the payload. */
   readonly version: VersionId;
   readonly payload: Payload;
@@ -78,25 +78,25 @@ export interface Judged {
 }
 
 export type VerifiedVerdict =
-  | ({ readonly kind: 'apply' } & Judged)
+  | ({ readonly kind: 'apply' } & JudgedPayload)
   | { readonly kind: 'stale'; readonly seq: number }
   | { readonly kind: 'duplicate'; readonly seq: number }
   /**
    * The leader has signed two different payloads with the same `seq`. Both are stored as evidence, and the
    * payload with the smaller hash wins.
    */
-  | ({ readonly kind: 'fork'; readonly keep: 'ours' | 'theirs' } & Judged)
-  | ({ readonly kind: 'park'; readonly why: 'created_in_future' | 'seq_jump' } & Judged)
+  | ({ readonly kind: 'fork'; readonly keep: 'ours' | 'theirs' } & JudgedPayload)
+  | ({ readonly kind: 'park'; readonly why: 'created_in_future' | 'seq_jump' } & JudgedPayload)
   /**
    * This node is joining, and the payload is valid but does not list it as a member. The node has not been
    * invited yet, or has been revoked.
    */
-  | ({ readonly kind: 'not-listed' } & Judged)
+  | ({ readonly kind: 'not-listed' } & JudgedPayload)
   /**
    * A node that rejoins a grove was offered a payload older than the one it held before it left. Applying it
    * would be a rollback.
    */
-  | ({ readonly kind: 'below-floor'; readonly floorSeq: number } & Judged)
+  | ({ readonly kind: 'below-floor'; readonly floorSeq: number } & JudgedPayload)
   | RefusedVerdict;
 
 /** Judges a payload as far as possible without hashing it or verifying its signature. */
@@ -262,14 +262,14 @@ export function judgeVerified(
 }
 
 // g[impl message.fork]
-function judgeSameSeq(holding: Holding, judged: Judged): VerifiedVerdict {
+function judgeSameSeq(holding: Holding, judged: JudgedPayload): VerifiedVerdict {
   const { seq, hash } = judged.version;
   if (hash === holding.version.hash) return { kind: 'duplicate', seq };
   return { kind: 'fork', keep: hash < holding.version.hash ? 'theirs' : 'ours', ...judged };
 }
 
 // g[impl payload.future] g[impl payload.age]
-function judgeTime(payload: Payload, options: JudgeOptions, judged: Judged): VerifiedVerdict | null {
+function judgeTime(payload: Payload, options: JudgeOptions, judged: JudgedPayload): VerifiedVerdict | null {
   // By default the payload's date is ignored. Dates play no part in ordering payloads, and a node with a
   // wrong clock may need this very payload to learn the address of its time server.
   if (options.strictTimestampWindow !== true) return null;
@@ -284,7 +284,7 @@ function judgeTime(payload: Payload, options: JudgeOptions, judged: Judged): Ver
   );
 }
 
-function judgeNewer(holding: Holding, judged: Judged, options: JudgeOptions): VerifiedVerdict {
+function judgeNewer(holding: Holding, judged: JudgedPayload, options: JudgeOptions): VerifiedVerdict {
   const { seq } = judged.version;
   if (holding.version.seq === 0) return judgeJoin(judged, options);
   // g[impl payload.seq-jump]
@@ -299,7 +299,7 @@ function judgeNewer(holding: Holding, judged: Judged, options: JudgeOptions): Ve
  * Judges the first payload that a joining node receives. Any `seq` is accepted, as long as the payload lists
  * the node and is not older than a version that the node held before.
  */
-function judgeJoin(judged: Judged, options: JudgeOptions): VerifiedVerdict {
+function judgeJoin(judged: JudgedPayload, options: JudgeOptions): VerifiedVerdict {
   const { floorSeq = 0, floorTermChain, acceptRollback } = options;
   if (judged.revokesUs) return { kind: 'not-listed', ...judged };
   const floor = versionFrom(floorTermChain, floorSeq);

@@ -14,13 +14,13 @@
  */
 import { groupedBy } from '../../../../node/protocol/index.ts';
 import {
-  type Finding,
   findingKey,
   isOfWholeMember,
   placeInKey,
-  type Subject,
   type Survey,
   type Told,
+  type TroubleFinding,
+  type TroubleSubject,
   trialKey,
 } from './find-troubles.ts';
 
@@ -56,11 +56,11 @@ export interface AbortedTrial {
 /** By key, for how long a finding has differed from what was told. */
 export type Differences = ReadonlyMap<string, number>;
 
-export type AllClear = Subject & { readonly isRemoved: boolean };
+export type AllClear = TroubleSubject & { readonly isRemoved: boolean };
 
 export interface News {
   readonly greets: boolean;
-  readonly alarms: ReadonlyMap<string, Finding>;
+  readonly alarms: ReadonlyMap<string, TroubleFinding>;
   readonly allClears: ReadonlyMap<string, AllClear>;
   /** Oldest first. */
   readonly aborted: readonly AbortedTrial[];
@@ -75,14 +75,16 @@ export function notesFromStore({ told, alsoTold, ...notes }: NotifierNotes): Not
  * is no all-clear.
  */
 export function notesAfterLook(notes: NotifierNotes, { leads, findings, goodbyes }: Survey): NotifierNotes {
-  const told = Object.entries(notes.told).flatMap(([key, { apps, ...subject }]): [string, Subject][] => {
-    const isOfGrove = subject.kind !== 'problem' || (findings.get(key) ?? subject).isOfGrove === true;
-    if (isOfGrove && !leads) return [];
-    // Release 0.12.0 had one finding for several apps.
-    if (apps !== undefined)
-      return apps.map((what) => [findingKey(placeInKey(key), 'app', what), { ...subject, what }]);
-    return [[key, subject.kind === 'problem' ? { ...subject, isOfGrove } : subject]];
-  });
+  const told = Object.entries(notes.told).flatMap(
+    ([key, { apps, ...subject }]): [string, TroubleSubject][] => {
+      const isOfGrove = subject.kind !== 'problem' || (findings.get(key) ?? subject).isOfGrove === true;
+      if (isOfGrove && !leads) return [];
+      // Release 0.12.0 had one finding for several apps.
+      if (apps !== undefined)
+        return apps.map((what) => [findingKey(placeInKey(key), 'app', what), { ...subject, what }]);
+      return [[key, subject.kind === 'problem' ? { ...subject, isOfGrove } : subject]];
+    },
+  );
   const ofPlaces = [...groupedBy(told, ([key]) => placeInKey(key)).values()];
   return {
     ...notes,

@@ -23,7 +23,7 @@ import type { JudgedMember } from '../grove-verdicts.ts';
 import type { Said, VerdictCause } from '../member-status.ts';
 
 /** The part of a finding that its all-clear needs. */
-export interface Subject {
+export interface TroubleSubject {
   /** `problem`: of this node, or of the whole grove. */
   readonly kind: 'member' | 'trial' | 'problem';
   /** The member's label, the trial's number, or the problem's title. */
@@ -38,7 +38,7 @@ export interface Subject {
   readonly apps?: readonly string[];
 }
 
-export interface Finding extends Subject {
+export interface TroubleFinding extends TroubleSubject {
   /**
    * The alarm shows this text instead of `what`. It quotes no output, and no message but a program's refusal
    * and that of `certificate-ends`.
@@ -47,10 +47,10 @@ export interface Finding extends Subject {
 }
 
 /** By a key that stays the same while the state and the words of a finding change. */
-export type Told = { readonly [key: string]: Subject };
+export type Told = { readonly [key: string]: TroubleSubject };
 
 /** What a node knows at one moment. */
-export interface NodeView {
+export interface NodeKnowledge {
   readonly ownFingerprint: string;
   readonly leads: boolean;
   readonly hasLink: boolean;
@@ -66,7 +66,7 @@ export interface NodeView {
 
 export interface Survey {
   readonly leads: boolean;
-  readonly findings: ReadonlyMap<string, Finding>;
+  readonly findings: ReadonlyMap<string, TroubleFinding>;
   /** True if the node cannot know at present whether the finding with this key exists. */
   isUnsure(key: string): boolean;
   /** The key's place is a member that the grove no longer has. */
@@ -76,7 +76,7 @@ export interface Survey {
 }
 
 /** A key in `unsure` with an empty name stands for all apps, or all problems, of its place. */
-type Sheet = { readonly findings: Map<string, Finding>; readonly unsure: Set<string> };
+type Sheet = { readonly findings: Map<string, TroubleFinding>; readonly unsure: Set<string> };
 
 /**
  * The key of the finding "member is away", and the prefix of the member's other keys. It is short because
@@ -96,7 +96,7 @@ const isStranger = ({ verdict: { state } }: JudgedMember) => state === 'invited'
  * Release 0.12.0 had one finding for a whole member, and did not store whether the member was away or had a
  * problem.
  */
-export const isOfWholeMember = (told?: Subject) => told?.kind === 'member' && told.state === undefined;
+export const isOfWholeMember = (told?: TroubleSubject) => told?.kind === 'member' && told.state === undefined;
 
 /**
  * Maps the cause of a verdict to the problem with the same meaning. Any other cause is named by its own code.
@@ -110,7 +110,7 @@ const problemOfCause: { readonly [Cause in VerdictCause]?: ProblemCode } = {
  * `earlier`: what was told, and the goodbyes of the last look, which the node's reports forget at a restart.
  */
 export function findTroubles(
-  view: NodeView,
+  view: NodeKnowledge,
   earlier: { readonly told: Told; readonly goodbyes: readonly string[] },
 ): Survey {
   const { leads, ownFingerprint, hasLink, leader, pausedTrial } = view;
@@ -183,11 +183,11 @@ function blind({ unsure }: Sheet, place: string): Set<string> {
  * A leader's `status` also lists problems of other members. Skip them here: `addPresent` adds them for each
  * member.
  */
-function addOwn(sheet: Sheet, view: NodeView, others: readonly JudgedMember[], told: Told): void {
+function addOwn(sheet: Sheet, view: NodeKnowledge, others: readonly JudgedMember[], told: Told): void {
   const { leads, ownFingerprint, members } = view;
   const own = members.find(({ fp }) => fp === ownFingerprint)?.evidence.heard?.report;
   const reported = new Set(others.flatMap(({ evidence }) => evidence.heard?.report.problems ?? []));
-  const problems = new Map<string, Finding>();
+  const problems = new Map<string, TroubleFinding>();
   for (const { code, title = code, message, fingerprints } of view.problems) {
     const isOfOthers = fingerprints
       ? leads && !fingerprints.includes(ownFingerprint)
@@ -219,14 +219,14 @@ function addPresent(
   sheet: Sheet,
   member: JudgedMember,
   seenHere: readonly string[],
-  view: NodeView,
+  view: NodeKnowledge,
 ): boolean {
   const { label: name, verdict, evidence } = member;
   const { state, cause } = verdict;
   const reported = evidence.heard?.report.problems ?? [];
   // Most members are well, so a look at a large grove need not read their lists of apps.
   if (state === 'up-to-date' && reported.length + seenHere.length === 0) return false;
-  const problems = new Map<string, Finding>();
+  const problems = new Map<string, TroubleFinding>();
   const add = (code: string, word = 'in trouble') =>
     problems.set(code, { kind: 'member', name, state: word, what: problemEntry(code)?.title ?? code });
   // The member's verdict says whether it is behind, also without a link.
@@ -253,11 +253,11 @@ function addMachine(
   sheet: Sheet,
   place: string,
   report: Said | undefined,
-  problems: ReadonlyMap<string, Finding>,
+  problems: ReadonlyMap<string, TroubleFinding>,
   {
     subjectOf,
     refusalOf,
-  }: { subjectOf(title: string, state?: string): Subject; refusalOf(app: string): string | undefined },
+  }: { subjectOf(title: string, state?: string): TroubleSubject; refusalOf(app: string): string | undefined },
 ): boolean {
   const { findings, unsure } = sheet;
   const troubles = report ? detailsOf(report).troubles : [];

@@ -4,7 +4,7 @@
  */
 import { groupedBy, printable, someOf, utf8Length } from '../../../../node/protocol/index.ts';
 import type { AbortedTrial, AllClear, News } from './due-news.ts';
-import type { Finding, Subject } from './find-troubles.ts';
+import type { TroubleFinding, TroubleSubject } from './find-troubles.ts';
 
 /** Discord takes 2,000 characters. */
 const messageCharactersMax = 1_900;
@@ -14,7 +14,7 @@ const messageBytesMax = 3_900;
 const lineCharactersMax = 500;
 
 const commands = { problem: 'status', trial: 'trial', member: 'rollout' };
-type Line = readonly [kind: Subject['kind'], text: string];
+type Line = readonly [kind: TroubleSubject['kind'], text: string];
 
 /** `sender`: the name of the sending node. */
 export function newsMessage(sender: string, { greets, alarms, allClears, aborted }: News): string {
@@ -48,7 +48,7 @@ function fits(message: string): boolean {
  * Members come last, because their lines may be more than a message holds. A hub that is off comes before the
  * sites that it cuts off.
  */
-function rankOf({ kind, state = '' }: Finding): number {
+function rankOf({ kind, state = '' }: TroubleFinding): number {
   if (kind !== 'member') return 0;
   return { off: 1, silent: 1, 'cut off': 2 }[state] ?? 3;
 }
@@ -65,7 +65,7 @@ function abortText({ id, hasFailed, failures }: AbortedTrial): string {
 type Words<One> = (one: One, who: string, verb: 'is' | 'are') => string;
 
 /** Members of which the same is said share a line. */
-function linesOf<One extends Subject>(all: readonly One[], words: Words<One>): readonly Line[] {
+function linesOf<One extends TroubleSubject>(all: readonly One[], words: Words<One>): readonly Line[] {
   const groups = groupedBy(all, (one) => words(one, one.kind === 'member' ? '' : one.name, 'is'));
   return [...groups.values()].map((group): Line => {
     // Each finding of a removed member ends with the same words.
@@ -76,7 +76,7 @@ function linesOf<One extends Subject>(all: readonly One[], words: Words<One>): r
   });
 }
 
-const alarmText: Words<Finding> = ({ kind, name, state, what, detail = what }, who, verb) => {
+const alarmText: Words<TroubleFinding> = ({ kind, name, state, what, detail = what }, who, verb) => {
   const head = kind === 'problem' ? name : `${who.charAt(0).toUpperCase()}${who.slice(1)} ${verb} ${state}`;
   return detail === undefined ? head : `${head}: ${detail}`;
 };

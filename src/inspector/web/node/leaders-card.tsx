@@ -1,11 +1,11 @@
 /** Who leads the grove and who may when the leader is lost, with a button for each change of that. */
-import { isHandedOver, nameOf, type Succession, successionQuery } from '../data/node.ts';
+import { isHandedOver, nameOf, type StandbyList, successionQuery } from '../data/node.ts';
 import type { StatusInGrove } from '../grove/leader-only.tsx';
 import { Fact } from '../parts/fact.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { Opens } from '../parts/opens.tsx';
 
-export function Leaders({ status }: { readonly status: StatusInGrove }) {
+export function LeadersCard({ status }: { readonly status: StatusInGrove }) {
   return (
     <section class="card" aria-labelledby="leaders-title">
       <h2 id="leaders-title">Leader and standbys</h2>
@@ -25,7 +25,7 @@ export function Leaders({ status }: { readonly status: StatusInGrove }) {
 
 interface LeadersProps {
   readonly status: StatusInGrove;
-  readonly succession: Succession;
+  readonly succession: StandbyList;
 }
 
 function Who({ status, succession: { standbys, recovery_key, can_still_lead = [] } }: LeadersProps) {

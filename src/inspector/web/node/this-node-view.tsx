@@ -16,9 +16,9 @@ import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { View } from '../parts/view.tsx';
 import { Activity } from './activity.tsx';
-import { Leaders } from './leaders.tsx';
+import { LeadersCard } from './leaders-card.tsx';
 
-export function NodeView() {
+export function ThisNodeView() {
   return (
     <View title="This node">
       <Loaded of={serverQuery} what="this node">
@@ -27,7 +27,7 @@ export function NodeView() {
             <Problems status={server.grove} />
             <div class="node-top">
               <Facts server={server} />
-              {server.grove.is_member && <Leaders status={server.grove} />}
+              {server.grove.is_member && <LeadersCard status={server.grove} />}
             </div>
             <Find placeholder="Find an app or an event" />
             {can('/apps/list') && <AppList />}
