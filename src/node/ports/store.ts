@@ -5,6 +5,7 @@
  */
 
 import type { SavedRow } from '../protocol/dialling/book.ts';
+import type { ParsedPayload } from '../protocol/payload/payload-patch.ts';
 import type { Exposure } from '../protocol/secrets/exposure.ts';
 import type {
   JsonObject,
@@ -345,6 +346,11 @@ export interface GroveStore extends ReplacedStore, NotesStore {
   /** Like `history`, but without the payloads, which makes it much cheaper. */
   historyHeads(options: { readonly limit: number; readonly beforeSeq: number }): readonly VersionHead[];
   payloadAt(seq: number): StoredVersion | null;
+  /**
+   * Reads and verifies the same payload as `payloadAt`, but parses only the parts that differ from `similar`.
+   * The result shares all other objects with `similar`, so they need not be validated again.
+   */
+  payloadBeside(seq: number, similar: ParsedPayload): ParsedPayload | null;
   /**
    * Tests quickly whether the stored version may contain a trial, without verifying or parsing it. False
    * means that it certainly has none.

@@ -14,6 +14,7 @@ import type {
 import {
   formatTimestamp,
   historyVersionsMax,
+  parseBeside,
   parseTimestamp,
   readSuccession,
   versionOf,
@@ -56,7 +57,14 @@ const dayMs = 24 * 60 * 60_000;
 export interface HistoryTable
   extends Pick<
     GroveStore,
-    'history' | 'historyHeads' | 'payloadAt' | 'mayHaveTrial' | 'setAside' | 'setAsideHeads' | 'setAsideAt'
+    | 'history'
+    | 'historyHeads'
+    | 'payloadAt'
+    | 'payloadBeside'
+    | 'mayHaveTrial'
+    | 'setAside'
+    | 'setAsideHeads'
+    | 'setAsideAt'
   > {
   /**
    * Adds a committed version to the history. `cell` and `signature` are its payload and signature, encoded
@@ -220,6 +228,12 @@ export function historyTable(
       return damage.readable('grove_versions', [beforeSeq], (seq) => `before ${seq}`, read).flat();
     },
     payloadAt,
+    payloadBeside: (seq, similar) =>
+      readAt(seq, (row) => {
+        const { canonical, parsed } = authenticCell(row, reading, connection.path, signedBy(seq));
+        const payload = parsed ?? parseBeside(similar, canonical) ?? parsePayload(canonical, connection.path);
+        return { canonical, payload };
+      }),
     mayHaveTrial: (seq) => {
       const read = () =>
         selectIfTrial.all(seq).some(({ payload }) => hasTrialMark(reading.cells.get(payload).canonical));

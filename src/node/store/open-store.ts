@@ -208,6 +208,7 @@ function assemble(
       history: tables.history.history,
       historyHeads: tables.history.historyHeads,
       payloadAt: tables.history.payloadAt,
+      payloadBeside: tables.history.payloadBeside,
       mayHaveTrial: tables.history.mayHaveTrial,
       setAside: tables.history.setAside,
       setAsideHeads: tables.history.setAsideHeads,

@@ -104,6 +104,9 @@ describe('a stored grove that the disk damaged', () => {
     const store = open();
     expect(store.history({ limit: 2 }).map(({ version }) => version.seq)).toEqual([3, 1]);
     expect(store.payloadAt(2)).toBeNull();
+    expect(
+      store.payloadBeside(2, { canonical: signedCommit(3).canonical, payload: payloadFor(3) }),
+    ).toBeNull();
     expect(store.damaged()).toEqual([{ table: 'grove_versions', rows: 1 }]);
     store.close();
   });

@@ -9,10 +9,11 @@ import { entriesOf, type Range } from '../encoding/canonical-entries.ts';
 import { sizeOf } from '../encoding/json-size.ts';
 import { readCanonicalFields, readCanonicalObject } from '../encoding/read-canonical.ts';
 import { isCount } from '../encoding/strict-json.ts';
-import { type PayloadLimits, payloadLimits, payloadSplicesMax } from '../limits.ts';
+import { highestLimits, type PayloadLimits, payloadLimits, payloadSplicesMax } from '../limits.ts';
 import type { Json, JsonObject, Splice } from '../types.ts';
+import { diffCanonical } from './find-splices.ts';
 
-export { diffCanonical } from './find-splices.ts';
+export { diffCanonical };
 
 // g[impl payload.patch]
 /**
@@ -36,7 +37,28 @@ export function applySplices(
   return length > payloadBytesMax ? null : joinCanonical(pieces);
 }
 
-type Base = { readonly canonical: Uint8Array; readonly payload: JsonObject };
+/** A payload's canonical bytes, and the JSON that they stand for. */
+export interface ParsedPayload {
+  readonly canonical: Uint8Array;
+  readonly payload: JsonObject;
+}
+
+/**
+ * Changed parts go through the strict parser, which is several times slower than `JSON.parse`. So reading
+ * only the difference pays off up to about this share of a payload.
+ */
+const differingShareMax = 1 / 8;
+
+/**
+ * Parses canonical bytes by their difference from a similar payload, and reuses that payload's objects for
+ * the rest. Returns null if the two differ too much, or if a changed part is not canonical JSON.
+ */
+export function parseBeside(similar: ParsedPayload, canonical: Uint8Array): JsonObject | null {
+  const splices = diffCanonical(similar.canonical, canonical);
+  const differing = splices.reduce((sum, [, , text]) => sum + text.length, 0);
+  if (differing > canonical.length * differingShareMax) return null;
+  return patchedPayload(similar, splices, canonical, highestLimits);
+}
 
 /**
  * Parses the bytes that result from applying the splices. Fields and list entries that no splice touches are
@@ -44,7 +66,7 @@ type Base = { readonly canonical: Uint8Array; readonly payload: JsonObject };
  * valid. Returns null if a changed part is not canonical JSON.
  */
 export function patchedPayload(
-  base: Base,
+  base: ParsedPayload,
   splices: readonly Splice[],
   patched: Uint8Array,
   limits: PayloadLimits = payloadLimits,
@@ -150,7 +172,7 @@ interface Field extends Range {
  */
 const knownFields = new WeakMap<Uint8Array, readonly Field[]>();
 
-function fieldsOf({ canonical, payload }: Base): readonly Field[] {
+function fieldsOf({ canonical, payload }: ParsedPayload): readonly Field[] {
   const known = knownFields.get(canonical);
   if (known !== undefined) return known;
   // Canonical JSON sorts fields by name, so the sorted names are in the same order as the byte ranges.
