@@ -351,6 +351,8 @@ export interface GroveStore extends ReplacedStore, NotesStore {
    * The result shares all other objects with `similar`, so they need not be validated again.
    */
   payloadBeside(seq: number, similar: ParsedPayload): ParsedPayload | null;
+  /** Compresses a payload in advance, so that its commit is shorter if it comes next. Writes nothing. */
+  preparePayload(canonical: Uint8Array): void;
   /**
    * Tests quickly whether the stored version may contain a trial, without verifying or parsing it. False
    * means that it certainly has none.

@@ -21,6 +21,8 @@ import { StoreError } from './store-error.ts';
  */
 export interface PayloadCells {
   put(canonical: Uint8Array): { readonly cell: Uint8Array; readonly hash: string };
+  /** Does the slow part of `put` in advance. */
+  prepare(canonical: Uint8Array): void;
   /**
    * Decodes the value of a payload column. If the result has `parsed`, the caller need not parse the bytes
    * again.
@@ -60,6 +62,10 @@ export const plainCells: PayloadCells = {
     cell: canonical.length > payloadBytesMax ? compressed(canonical) : canonical,
     hash: nativePayloadHash(canonical),
   }),
+  prepare: (canonical) => {
+    // `brotliPieces` keeps the pieces of its last input.
+    if (canonical.length > payloadBytesMax) compressed(canonical);
+  },
   get: (cell) => {
     const canonical = cell[0] === brotliMark ? decompressed(cell) : cell;
     return {

@@ -61,6 +61,7 @@ export interface HistoryTable
     | 'historyHeads'
     | 'payloadAt'
     | 'payloadBeside'
+    | 'preparePayload'
     | 'mayHaveTrial'
     | 'setAside'
     | 'setAsideHeads'
@@ -227,6 +228,7 @@ export function historyTable(
       const read = (seq: number) => rowsBefore(selectHeads, seq, boundedLimit(limit, historyVersionsMax));
       return damage.readable('grove_versions', [beforeSeq], (seq) => `before ${seq}`, read).flat();
     },
+    preparePayload: reading.cells.prepare,
     payloadAt,
     payloadBeside: (seq, similar) =>
       readAt(seq, (row) => {

@@ -222,6 +222,8 @@ function assemble(
       audit: audit.audit,
       damaged: damage.damaged,
     }),
+    // This fills a cache in memory, so it needs nothing of the disk.
+    preparePayload: write([], (canonical) => tables.history.preparePayload(canonical)),
     markDestroyed: tables.leadingKeys.markDestroyed,
     keepNotes: tables.notes.keepNotes,
     chooseLabel: tables.notes.chooseLabel,

@@ -65,6 +65,7 @@ function watchSteps(): void {
     note(`judges ${app}`);
     return releaseLog(app);
   });
+  vi.spyOn(leader.store, 'preparePayload').mockImplementation(() => note('compresses'));
   const { cache } = leader.system;
   for (const name of ['preparePatch', 'patch'] as const) {
     const original: (...parts: never[]) => unknown = cache[name];
@@ -76,13 +77,13 @@ function watchSteps(): void {
 }
 
 // g[verify leader.works-ahead]
-it('a removal finds its patch and judges each app in a turn of its own, and stores what it has found', async () => {
+it('a removal finds its patch, is compressed and judges each app in a turn of its own, and stores what it has found', async () => {
   const counts = () => apps.map((app) => logOf(app)?.places[0]?.[1].inForce?.membersCount);
   expect(counts()).toEqual([511, 511, 511]);
   watchSteps();
   await until(grove, ask(revoke));
   const steps = turns.filter(({ size }) => size > 0).map((turn) => [...turn].join());
-  expect(steps).toEqual(['preparePatch', ...apps.map((app) => `judges ${app}`), 'patch']);
+  expect(steps).toEqual(['preparePatch', 'compresses', ...apps.map((app) => `judges ${app}`), 'patch']);
   expect(counts()).toEqual([510, 510, 510]);
 });
 
