@@ -1,6 +1,5 @@
 /**
- * Runs one join. It tries the addresses of an invite until a peer sends a payload that makes this node a
- * member.
+ * A join tries the addresses of an invite until a peer sends a payload that makes this node a member.
  *
  * On success the supervisor leaves its state `joining`, which stops this machine. So the machine produces an
  * output only when the join fails, and that output is the reason.
