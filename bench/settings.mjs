@@ -157,6 +157,8 @@ export const long = {
       { sites: 3, params: 10, secrets: 2, versions: 10 },
       { sites: 300, params: 800, secrets: 50, versions: 200 },
     ],
+    // The large grove keeps room for the invited members and one more. A full grove skips a token's review.
+    features: { sizes: [3, 1_995], rounds: 3 },
   },
   shortcuts: { members: 2_000, rounds: 200 },
   inspector: {
@@ -272,6 +274,7 @@ export const quick = {
     publishes: 50,
     notifierSeconds: 25,
     groves: [{ sites: 3, params: 10, secrets: 2, versions: 10 }],
+    features: { sizes: [3], rounds: 1 },
   },
   inspector: {
     ...long.inspector,

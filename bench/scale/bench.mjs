@@ -9,6 +9,7 @@ import { figure, table, verdict } from '../lib/report.mjs';
 import { benchCommands } from './commands/bench.mjs';
 import { benchDailyWork } from './daily/bench.mjs';
 import { benchOneChange } from './daily/one-change.mjs';
+import { benchFeatures } from './features/bench.mjs';
 import { leaderOfApps, leaderOfMembers } from './leaders.mjs';
 import { benchNotifier } from './notifier.mjs';
 import { benchFleet } from './reference-fleet.mjs';
@@ -99,10 +100,11 @@ const subjects = {
 
 /**
  * Returns a section of the report. The part `fleet` is the reference fleet alone, `daily` its daily work, and
- * `notifier` the cost of `notify`. `change` and `commands` run only when they are named.
+ * `notifier` the cost of `notify`. `change`, `commands` and `features` run only when they are named.
  */
 export async function benchScale(settings, log, part) {
   if (part?.includes('commands')) return { title: 'Scale', ...(await benchCommands(settings, log)) };
+  if (part?.includes('features')) return { title: 'Scale', ...(await benchFeatures(settings, log)) };
   if (part?.includes('change')) return { title: 'Scale', ...(await benchOneChange(settings, log)) };
   if (part?.includes('notifier')) return { title: 'Scale', ...(await benchNotifier(settings, log)) };
   const daily = await benchDailyWork(settings, log);

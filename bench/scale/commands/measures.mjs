@@ -1,7 +1,6 @@
 /** Runs each command on a copy of a grove. Times are processor times in milliseconds. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { released } from '../../lib/builds.mjs';
 import { figure } from '../../lib/report.mjs';
 import { median } from '../../lib/statistics.mjs';
 import { sleep } from '../../lib/time.mjs';
@@ -62,7 +61,7 @@ async function firstLooks({ leader, member, timed }) {
   await timed('`members --machines`', () => leader.ctl('members', '--machines'));
 }
 
-async function changes({ leader, member, paramsFile, build, timed, sampled }) {
+async function changes({ leader, member, paramsFile, timed, sampled }) {
   const before = await seqOf(leader);
   const set = (...words) => leader.ctl('set', ...words);
   await timed('`set`', (round) => set('note', `set ${round}`));
@@ -73,10 +72,9 @@ async function changes({ leader, member, paramsFile, build, timed, sampled }) {
   await timed('`set --on --wait`', (round) =>
     set('site-name', `waited-${round}.example.org`, '--on', 'site-1', '--wait'),
   );
-  if (build !== released)
-    await timed('the same by `grove-node/client`', (round) =>
-      leader.publishAsClient(`client-${round}.example.org`),
-    );
+  await timed('the same by `grove-node/client`', (round) =>
+    leader.publishAsClient(`client-${round}.example.org`),
+  );
   await timed('the first `history PARAM`', () => leader.ctl('history', 'ntp-server'), once);
   await timed('`history PARAM`', () => leader.ctl('history', 'ntp-server'));
   await timed("the page: a param's history", () => readTimeline(leader, 'ntp-server'));
