@@ -1,11 +1,12 @@
 /**
  * `seedling-ctl run` on a group of all members, in groves of several sizes on loopback. The leader is a
- * daemon. The members run in this process, and share real root helpers.
+ * daemon. The members run in one process, and share real root helpers.
  */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileOf } from '../lib/builds.mjs';
+import { Child, serve } from '../lib/child.mjs';
 import { median } from '../lib/statistics.mjs';
 import { sleep } from '../lib/time.mjs';
 import { Machine } from '../scale/daily/machine.mjs';
@@ -21,17 +22,24 @@ const calmMs = 20_000;
 export async function measureGroupRun(_machine, { sizes, rounds }) {
   const figures = {};
   for (const size of sizes) {
-    const grove = await startGrove(size);
-    // The first run loads code, and remembers the members' keys.
-    await timeRun(grove, 'first');
-    const samples = [];
-    for (let round = 0; round < rounds; round += 1) samples.push(await timeRun(grove, `round-${round}`));
-    const medianOf = (name) => [name, median(samples.map((sample) => sample[name]))];
-    figures[size] = Object.fromEntries(Object.keys(samples[0]).map(medianOf));
-    await Promise.all([grove.leader.stop(), ...grove.members.map((member) => member.close())]);
-    for (const helper of grove.helpers) helper.kill();
+    // A part is process 1 of its namespace. A node in it would reap the bench's children, and stop them.
+    const child = new Child(import.meta.filename);
+    figures[size] = await child.call('measureGrove', { size, rounds }, 2 * limitMs);
+    await child.stop();
   }
   return figures;
+}
+
+async function measureGrove({ size, rounds }) {
+  const grove = await startGrove(size);
+  // The first run loads code, and remembers the members' keys.
+  await timeRun(grove, 'first');
+  const samples = [];
+  for (let round = 0; round < rounds; round += 1) samples.push(await timeRun(grove, `round-${round}`));
+  await grove.leader.stop();
+  for (const helper of grove.helpers) helper.kill();
+  const medianOf = (name) => [name, median(samples.map((sample) => sample[name]))];
+  return Object.fromEntries(Object.keys(samples[0]).map(medianOf));
 }
 
 async function startGrove(size) {
@@ -63,7 +71,7 @@ async function startGrove(size) {
   }
   await leader.ctl('set', 'greeting', 'hello', '--wait', '--all', '--timeout', `${limitMs / 1_000}s`);
   await sleep(calmMs);
-  return { leader, members, helpers, labels, key };
+  return { leader, helpers, labels, key };
 }
 
 /** Throws unless the word comes back exactly once from each member. */
@@ -83,3 +91,5 @@ async function timeRun({ leader, helpers, labels, key }, word) {
   );
   return { ...Object.fromEntries(spent), 'command line': commandMs };
 }
+
+if (import.meta.main) serve({ measureGrove });
