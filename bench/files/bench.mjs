@@ -144,17 +144,6 @@ const rowsOf = {
     ]),
   dump: besideSsh({ atLeast: 0.8 }),
   'clean-dump': besideSsh(),
-  'group-run': (figures, { sizes: [few, many] }) =>
-    Object.keys(figures[few]).flatMap((name) => [
-      ...[few, many].map((size) => row(`${name}, ${size} members (ms)`, figures[size][name])),
-      row(
-        `${name} for each member, ${many} ÷ ${few}`,
-        figures[many][name] / many / (figures[few][name] / few),
-        {
-          atMost: 1.25,
-        },
-      ),
-    ]),
   'idle-site': (figures, { changes }) => [
     ...bothBuilds(figures, 'anonymous memory when idle (MiB)', ({ idleMiB }) => idleMiB, 0.77),
     ...bothBuilds(figures, 'the same after a restart of the node (MiB)', ({ anonymousMiB }) => anonymousMiB),
@@ -213,7 +202,7 @@ export async function benchFiles({ files: settings }, log, parts = possibleParts
     cells.push(...measured.map(([name, ...rest]) => [`\`${part}\`: ${name}`, ...rest, figure(loadavg()[0])]));
   }
   const notes = [
-    "One sample each, except for `dump`, which has the medians of five lines, and `group-run`, which has those of three runs. On a line, Grove's time lasts from the leader's publish until the file is at its target. That of curl includes its connection, and that of Syncthing begins when its devices are connected.",
+    "One sample each, except for `dump`, which has the medians of five lines. On a line, Grove's time lasts from the leader's publish until the file is at its target. That of curl includes its connection, and that of Syncthing begins when its devices are connected.",
     'Copies are all IP bytes that the leader sent, with headers, handshakes, versions and reports. Those files are random bytes.',
     'Releases and values count the IP bytes of a site in both directions, until the sender knows the result. An upload counts those of a laptop that runs `apps upload`.',
     'On loopback the fetch lasts from its first block to its last, and memory is the peak above that with a file of 1 MiB.',

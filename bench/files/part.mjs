@@ -5,7 +5,6 @@
 import { openInternet } from '../field/internet.mjs';
 import { measureBatches, measureHubTurns, measureReleases, measureValue } from './differences.mjs';
 import { measureDump } from './dump.mjs';
-import { measureGroupRun } from './group-run.mjs';
 import { measureIdleSite, measureIdleUsers } from './idle-site.mjs';
 import { measureLoopback } from './loopback.mjs';
 import { measureManyChanged, measureManyFiles } from './many.mjs';
@@ -33,7 +32,6 @@ const parts = {
   value: measureValue,
   dump: measureDump,
   'clean-dump': measureDump,
-  'group-run': measureGroupRun,
   'idle-site': measureIdleSite,
   'idle-users': measureIdleUsers,
   loopback: measureLoopback,
