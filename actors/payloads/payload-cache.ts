@@ -16,6 +16,7 @@ import {
 } from '../../src/node/protocol/index.ts';
 import type { JsonObject, Payload, VersionId } from '../../src/node/protocol/types.ts';
 import type { PatchBase, PayloadWork } from './payload-work.ts';
+import { ReversePatches } from './reverse-patches.ts';
 
 /**
  * The most payloads that are cached. That is enough for the newest payload, its predecessor, both sides of a
@@ -149,6 +150,7 @@ export function createPayloadCache(
     put,
     patch,
     patchFrom,
+    reversePatches: new ReversePatches(work),
     /** Does most of the work of the function `patch` in advance, for a draft that is not signed yet. */
     preparePatch: (base: CachedPayload, draft: JsonObject) =>
       work.preparePatch(patchBaseOf(base), canonicalBytes(draft), patchBoundsOf(draft)),

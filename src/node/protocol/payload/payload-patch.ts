@@ -5,7 +5,7 @@
  */
 import { joinCanonical } from '../crypto/signing.ts';
 import { joinBytes, utf8Bytes, utf8Length } from '../encoding/bytes.ts';
-import { entriesOf, type Range } from '../encoding/canonical-entries.ts';
+import { entriesOf, type Range, textOf } from '../encoding/canonical-entries.ts';
 import { sizeOf } from '../encoding/json-size.ts';
 import { readCanonicalFields, readCanonicalObject } from '../encoding/read-canonical.ts';
 import { isCount } from '../encoding/strict-json.ts';
@@ -35,6 +35,16 @@ export function applySplices(
   pieces.push(base.subarray(kept));
   const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
   return length > payloadBytesMax ? null : joinCanonical(pieces);
+}
+
+/** Returns the splices that lead back to `base` from the result of applying `splices` to it. */
+export function reversedSplices(base: Uint8Array, splices: readonly Splice[]): readonly Splice[] {
+  let shift = 0;
+  return splices.map(([at, removed, text]) => {
+    const reversed: Splice = [at + shift, utf8Length(text), textOf(base, { start: at, end: at + removed })];
+    shift += reversed[1] - removed;
+    return reversed;
+  });
 }
 
 /** A payload's canonical bytes, and the JSON that they stand for. */

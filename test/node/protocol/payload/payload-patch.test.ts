@@ -10,7 +10,7 @@ import {
   type Splice,
 } from '../../../../src/node/protocol/index.ts';
 import { payloadBytesMax, payloadSplicesMax } from '../../../../src/node/protocol/limits.ts';
-import { readSplices } from '../../../../src/node/protocol/payload/payload-patch.ts';
+import { readSplices, reversedSplices } from '../../../../src/node/protocol/payload/payload-patch.ts';
 import type { Json } from '../../../../src/node/protocol/types.ts';
 import { patchedVersion } from '../../../../src/node/protocol/wire/messages.ts';
 import { example, examplePayload, wireJson } from '../fixtures.ts';
@@ -46,6 +46,16 @@ describe('the difference of two payloads', () => {
         const splices = readSplices(JSON.parse(JSON.stringify(diffCanonical(base, next))));
         expect(splices).not.toBeNull();
         expect(text(applySplices(base, splices ?? []) ?? new Uint8Array())).toBe(text(next));
+      }),
+      { seed: 20_260_507, numRuns: 200 },
+    );
+  });
+
+  it('leads from the second payload back to the first when it is reversed', () => {
+    fc.assert(
+      fc.property(changed, changed, (before, after) => {
+        const [base, next] = [canonicalBytes(before), canonicalBytes(after)];
+        expect(applySplices(next, reversedSplices(base, diffCanonical(base, next)))).toEqual(base);
       }),
       { seed: 20_260_507, numRuns: 200 },
     );
