@@ -64,3 +64,26 @@ it('knows of old failed trials, and of the failures of members that are off', as
   vi.spyOn(await restart(sites), 'scopeAt').mockReturnValue(null);
   expect(await answers()).toEqual(quick);
 });
+
+it('renames a member without judging a release that is decided, and counts that member once', async () => {
+  const sites = await ReleaseGrove.formed();
+  await sites.deploy('A');
+  await sites.leader.set('count', '1');
+  const { releases } = sites.leader.store;
+  const ranOn = () => releases.releaseLog('shop')?.places[0]?.[1].inForce?.ranOn.toSorted();
+  expect(ranOn()).toEqual(['node-3', 'node-4', 'node-5']);
+  const reads = vi.spyOn(releases, 'releaseLog');
+  await sites.publish({ kind: 'rename', fp: sites.node(3).fingerprint, label: 'corner' });
+  // Collecting the reports would read the log a second time.
+  expect(reads).toHaveBeenCalledOnce();
+  expect(ranOn()).toEqual(['node-4', 'node-5']);
+  await sites.publish({ kind: 'revoke', fp: sites.node(2).fingerprint });
+  expect(ranOn()).toEqual(['corner', 'node-4', 'node-5']);
+});
+
+it('judges an undecided release by the reports when it renames a member', async () => {
+  const sites = await ReleaseGrove.formed();
+  await sites.deploy('A');
+  await sites.publish({ kind: 'rename', fp: sites.node(2).fingerprint, label: 'corner' });
+  expect(sites.leader.store.releases.releaseLog('shop')?.places[0]?.[1].inForce?.ranOn).toHaveLength(3);
+});
