@@ -15,7 +15,7 @@ async function leaderWithPrice() {
   return { office, target: payloadOf(office).seq };
 }
 
-/** The states that a revert to `target` passes over, and the versions read for them, counted from `target`. */
+/** The states that a revert passes over, and the versions that it reads, counted from `target`. */
 async function walk(leader: OperatedNode, target: number) {
   const earlier = storedPayload(leader.served.store, target) ?? expect.unreachable();
   const spy = vi.spyOn(leader.served.store, 'payloadBeside').mockClear();
