@@ -81,7 +81,7 @@ it('reads every option that is inherited or a getter', () => {
     ...{ appsDir: '/apps', helper: '/helper', join: 'token', label: 'shop', notify: 'http://127.0.0.1:1' },
     ...{ joinRefused: vi.fn(), reload: vi.fn(), inspect: () => {}, failed: vi.fn(), log: silentNodeLog },
     ...{ limits: { lingeringMax: 6 }, inspector: { readOnly: true }, metrics: '127.0.0.1:0' },
-    ...{ followSockets: ['shop'], passedSockets: ['shop'] },
+    ...{ followSockets: ['shop'], passedSockets: ['shop'], ownsProcess: true },
   };
   const getters = Object.entries(all).map(([name, value]) => [name, { get: () => value }]);
   for (const prototype of [all, Object.create(null, Object.fromEntries(getters))]) {

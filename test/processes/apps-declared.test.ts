@@ -2,7 +2,7 @@
  * Apps on real nodes keep matching their definitions after changes to files, restarts of the node and a
  * change of the grove.
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { execFile, spawn, spawnSync } from 'node:child_process';
 import {
   copyFileSync,
   existsSync,
@@ -14,6 +14,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type Member, request, settled, show, startGrove } from './apps-support.ts';
@@ -417,19 +418,21 @@ it('a directory of definitions is applied at the start, and a half-written one l
   expect(problem?.message).toMatch(/line 3:16: file /);
 });
 
-it.runIf(spawnSync('unshare', ['--pid', '--fork', '--mount-proc', 'true']).status === 0)(
+const asProcessOne = ['--pid', '--fork', '--mount-proc'];
+const canBeProcessOne = spawnSync('unshare', [...asProcessOne, 'true']).status === 0;
+
+it.runIf(canBeProcessOne)('an embedded node leaves the children of process 1 to its program', async () => {
+  const program = join(import.meta.dirname, 'programs/host-with-child.mjs');
+  const words = [process.execPath, program, join(daemonProgram, '../index.js'), place.directory('a')];
+  const { stdout } = await promisify(execFile)('unshare', [...asProcessOne, ...words], { timeout: 60_000 });
+  expect(JSON.parse(stdout)).toEqual({ pid: 1, childEnd: [0, null] });
+});
+
+it.runIf(canBeProcessOne)(
   'a node that is process 1 collects what its commands leave behind, and tells it when it stops',
   async () => {
     const directory = place.directory('a');
-    const words = [
-      '--pid',
-      '--fork',
-      '--mount-proc',
-      process.execPath,
-      daemonProgram,
-      '--data-dir',
-      directory,
-    ];
+    const words = [...asProcessOne, process.execPath, daemonProgram, '--data-dir', directory];
     const outer = spawn('unshare', [...words, '--listen', '127.0.0.1:0'], {
       stdio: ['ignore', 'pipe', 'ignore'],
     });

@@ -17,6 +17,8 @@ export type AppPorts = ReturnType<typeof createAppPorts>;
 interface AppPortsOptions extends Omit<SystemAppsOptions, 'local' | 'shares' | 'warn'> {
   readonly log: NodeLog;
   readonly seals?: FileSeals;
+  /** False for an embedded node, whose program may have children of its own. */
+  readonly ownsProcess?: boolean;
 }
 
 export function createAppPorts(options: AppPortsOptions) {
@@ -26,7 +28,7 @@ export function createAppPorts(options: AppPortsOptions) {
   const setup = { directory: dataDir, node: fingerprint, program: helperProgram(), added };
   const own = openOwnChanges({ ...setup, ...(seals && { seals }), clock, environment, warn }, warn);
   const { runner, kept } = own;
-  const first = beFirstProcess({ clock, log, isOwnChild: runner.owns });
+  const first = options.ownsProcess ? beFirstProcess({ clock, log, isOwnChild: runner.owns }) : null;
   const system = new SystemApps({ ...options, local: own.changes, shares: seals && { seals, added }, warn });
   return {
     ports: {
