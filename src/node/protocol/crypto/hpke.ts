@@ -136,12 +136,21 @@ export function sealFor(
   return sealed && encodeBase64url(sealed);
 }
 
-export type Recipient = { readonly publicKey: string; readonly agree: Agree };
+export interface Recipient {
+  readonly publicKey: string;
+  readonly agree: Agree;
+  readonly sealing?: Sealing | undefined;
+}
+
+/** Converting a key takes half the time of opening a message, and a leader opens one for each member. */
+const ownKeys = new WeakMap<Recipient, Uint8Array>();
 
 /** The reverse of `sealFor`. Null when the text was altered or is for another key. */
 export function openSealed(text: string, context: HpkeContext, own: Recipient): Uint8Array | null {
   const sealed = decodeBase64url(text);
-  return sealed && hpkeOpen(montgomeryOf(own.publicKey), sealed, context, (key) => own.agree(key));
+  if (sealed === null) return null;
+  const ownKey = ownKeys.getOrInsertComputed(own, () => montgomeryOf(own.publicKey));
+  return hpkeOpen(ownKey, sealed, context, (key) => own.agree(key), own.sealing?.hmacSha256);
 }
 
 type Hmac = Sealing['hmacSha256'];
