@@ -6,7 +6,7 @@
 import { isNextSeq } from '../../../node/protocol/index.ts';
 import type { HistoryChange } from '../../contract.ts';
 import { about, type History } from './node.ts';
-import { request } from './request.ts';
+import { type MethodAnswer, request } from './request.ts';
 
 export interface PublishAttempt {
   /** Of the request. The history hides secrets, so only this tells two texts of a secret apart. */
@@ -42,7 +42,7 @@ export function attemptsOf(version: History): readonly PublishAttempt[] {
 
 /** What became of a form's attempts whose answers were lost. Null if the node does not answer. */
 export async function fateOf(lost: readonly PublishAttempt[]): Promise<Fate | null> {
-  const answer = await request('/grove/history', { limit: versionsMax });
+  const answer = await historyAfter(Math.min(...lost.map(({ after }) => after)));
   if (!answer.ok) return answer.refusal.code === 'unreachable' ? null : { is: 'unknown' };
   const versions = answer.value.filter(({ hash }) => hash === undefined);
   for (const version of versions) {
@@ -52,6 +52,18 @@ export async function fateOf(lost: readonly PublishAttempt[]): Promise<Fate | nu
     return isCertain ? { is: 'published', version, attempt } : { is: 'unknown' };
   }
   return { is: lost.every((attempt) => isRuledOut(attempt, versions)) ? 'unpublished' : 'unknown' };
+}
+
+/**
+ * The versions after `seq`, or at least the newest one. Older versions are not asked for, because the node
+ * would have to read and compare each of them, which takes seconds in a large grove.
+ */
+async function historyAfter(seq: number): Promise<MethodAnswer<readonly History[]>> {
+  const answer = await request('/grove/history', { limit: 1 });
+  const newest = answer.ok ? answer.value[0] : undefined;
+  if (newest === undefined || newest.seq <= seq + 1) return answer;
+  const limit = Math.min(newest.seq - seq, versionsMax);
+  return request('/grove/history', { limit, before_seq: newest.seq + 1 });
 }
 
 /**
