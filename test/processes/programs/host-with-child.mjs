@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 
-const [entry, dataDir] = process.argv.slice(2);
+const [entry = '', dataDir] = process.argv.slice(2);
 const { startNode } = await import(entry);
 const child = spawn('cat', { stdio: ['pipe', 'ignore', 'inherit'] });
 const exited = once(child, 'exit');

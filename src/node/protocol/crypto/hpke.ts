@@ -10,6 +10,7 @@ import { hmac } from '@noble/hashes/hmac.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import { concatBytes, hexToBytes } from '@noble/hashes/utils.js';
 import { decodeBase64url, encodeBase64url } from '../encoding/base64.ts';
+import { memoized } from '../memoized.ts';
 
 /**
  * Computes the shared secret (Diffie-Hellman) of our own private key and an X25519 public key. Returns null
@@ -143,14 +144,13 @@ export interface Recipient {
 }
 
 /** Converting a key takes half the time of opening a message, and a leader opens one for each member. */
-const ownKeys = new WeakMap<Recipient, Uint8Array>();
+const montgomeryKeyOf = memoized((own: Recipient) => montgomeryOf(own.publicKey));
 
 /** The reverse of `sealFor`. Null when the text was altered or is for another key. */
 export function openSealed(text: string, context: HpkeContext, own: Recipient): Uint8Array | null {
   const sealed = decodeBase64url(text);
   if (sealed === null) return null;
-  const ownKey = ownKeys.getOrInsertComputed(own, () => montgomeryOf(own.publicKey));
-  return hpkeOpen(ownKey, sealed, context, (key) => own.agree(key), own.sealing?.hmacSha256);
+  return hpkeOpen(montgomeryKeyOf(own), sealed, context, (key) => own.agree(key), own.sealing?.hmacSha256);
 }
 
 type Hmac = Sealing['hmacSha256'];
