@@ -150,7 +150,7 @@ export function createPayloadCache(
     put,
     patch,
     patchFrom,
-    reversePatches: new ReversePatches(work),
+    reversePatches: new ReversePatches(),
     /** Does most of the work of the function `patch` in advance, for a draft that is not signed yet. */
     preparePatch: (base: CachedPayload, draft: JsonObject) =>
       work.preparePatch(patchBaseOf(base), canonicalBytes(draft), patchBoundsOf(draft)),
