@@ -200,6 +200,38 @@ describe('a file that differs', () => {
   });
 });
 
+describe("a file that is edited while the app's command runs", () => {
+  const on_change = { command: ['/bin/slow'], timeout_ms: 120_000, working_directory: null };
+  const edit = () => {
+    member.hooks.files.write(target, 'edited');
+    member.hooks.wrote(target);
+  };
+  beforeEach(async () => {
+    await create(member, { ...withFile, on_change });
+    await map(member, 'web', 'greeting', 'hail');
+    member.hooks.manner = () => ({ ms: 70_000 });
+    await leader.set('hail', 'second');
+  });
+
+  // g[verify apps.compared]
+  it('is repaired when the command has ended', () => {
+    grove.advance(1_000);
+    edit();
+    grove.advance(71_000);
+    expect(member.hooks.files.text(target)).toBe('x');
+  });
+
+  // g[verify apps.compared]
+  it('is repaired only once if the command itself edits it at every run', () => {
+    for (let second = 0; second < 250; second += 1) {
+      grove.advance(1_000);
+      if (member.hooks.running > 0) edit();
+    }
+    expect(runsOf(member).map(([reason]) => reason)).toEqual(['bound', 'changed', 'drift']);
+    expect(member.store.apps.app('web')).toMatchObject({ filesState: 'differs' });
+  });
+});
+
 describe('an operator', () => {
   beforeEach(async () => {
     await create(member, appOf('web'));
