@@ -1,6 +1,6 @@
 /** Apps with changed definitions and changed files on whole nodes, and the operator commands for them. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { FileComparison } from '../../../../src/deploy/ports.ts';
+import type { FileComparison, HookRun } from '../../../../src/deploy/ports.ts';
 import { TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { appEventTypes, appOf, create, map, paramOf, paramValue, runsOf } from './app-fixture.ts';
 
@@ -201,34 +201,61 @@ describe('a file that differs', () => {
 });
 
 describe("a file that is edited while the app's command runs", () => {
-  const on_change = { command: ['/bin/slow'], timeout_ms: 120_000, working_directory: null };
+  const commandOf = (name: string) => ({ command: [name], timeout_ms: 120_000, working_directory: null });
+  const slow = { ...withFile, on_change: commandOf('slow') };
+  const takesLong = ({ command }: HookRun) => ({ ms: command[0] === 'slow' ? 70_000 : 1 });
   const edit = () => {
     member.hooks.files.write(target, 'edited');
     member.hooks.wrote(target);
   };
-  beforeEach(async () => {
-    await create(member, { ...withFile, on_change });
-    await map(member, 'web', 'greeting', 'hail');
-    member.hooks.manner = () => ({ ms: 70_000 });
-    await leader.set('hail', 'second');
-  });
 
   // g[verify apps.compared]
-  it('is repaired when the command has ended', () => {
-    grove.advance(1_000);
+  it.each([
+    ['a change', { ...slow, follow: { greeting: 'hail' } }],
+    ['an installation', { ...withFile, install: commandOf('slow') }],
+  ])('is repaired when %s has ended', async (_what, definition) => {
+    member.hooks.manner = takesLong;
+    await apply(definition);
+    if (definition.install !== null) await member.askApp('web', { what: 'install' });
+    grove.advance(2_000);
     edit();
     grove.advance(71_000);
     expect(member.hooks.files.text(target)).toBe('x');
   });
 
-  // g[verify apps.compared]
-  it('is repaired only once if the command itself edits it at every run', () => {
+  /** Edits the file once, and again whenever the command runs. Returns how often the command has run. */
+  function runsWhileEditing(): number {
+    const slowRuns = () => member.hooks.runs.filter(({ command }) => command[0] === 'slow');
+    const before = slowRuns().length;
+    member.hooks.manner = takesLong;
+    edit();
     for (let second = 0; second < 250; second += 1) {
       grove.advance(1_000);
-      if (member.hooks.running > 0) edit();
+      if (slowRuns().at(-1)?.state === 'running') edit();
     }
-    expect(runsOf(member).map(([reason]) => reason)).toEqual(['bound', 'changed', 'drift']);
+    return slowRuns().length - before;
+  }
+
+  // g[verify apps.compared]
+  it('is repaired only once if the command itself edits it at every run', async () => {
+    await create(member, slow);
+    await map(member, 'web', 'greeting', 'hail');
+    expect(runsWhileEditing()).toBe(1);
     expect(member.store.apps.app('web')).toMatchObject({ filesState: 'differs' });
+  });
+
+  // g[verify apps.compared]
+  it('is repaired only once also after a change was undone', async () => {
+    const confirm = { command: commandOf('health'), link: false, for_ms: 0, within_ms: 5_000 };
+    member.hooks.manner = ({ command, environment }) => ({
+      exitCode: Number(command[0] === 'health' && environment.PARAM_GREETING === 'bad'),
+    });
+    await apply({ ...slow, confirm, follow: { greeting: 'hail' } });
+    grove.advance(2_000);
+    await leader.set('hail', 'bad');
+    grove.advance(10_000);
+    expect(member.store.apps.app('web')).toMatchObject({ phase: { is: 'undone' } });
+    expect(runsWhileEditing()).toBe(1);
   });
 });
 
