@@ -89,7 +89,7 @@ export interface StepProgress {
 }
 
 /** Runs that are about files only: the command depends on nothing else that changed. */
-export const aboutFiles: readonly HookReason[] = ['template', 'drift'];
+const aboutFiles: readonly HookReason[] = ['template', 'drift'];
 
 /**
  * Whether `step` has to run after the steps before it. When all files were unchanged, an operation about
