@@ -1,5 +1,5 @@
 /** Apps with changed definitions and changed files on whole nodes, and the operator commands for them. */
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { FileComparison, HookRun } from '../../../../src/deploy/ports.ts';
 import { TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { appEventTypes, appOf, create, map, paramOf, paramValue, runsOf } from './app-fixture.ts';
@@ -223,6 +223,22 @@ describe("a file that is edited while the app's command runs", () => {
     expect(member.hooks.files.text(target)).toBe('x');
   });
 
+  // g[verify apps.compared]
+  it('is compared again if the operation began during a comparison', async () => {
+    await create(member, slow);
+    await map(member, 'web', 'greeting', 'hail');
+    member.hooks.manner = takesLong;
+    const { compareFile } = member.hooks;
+    const compared = vi.spyOn(member.hooks, 'standing');
+    member.hooks.compareFile = (request, done) =>
+      compareFile(request, (outcome) => void member.clock.setTimeout(() => done(outcome), 5_000));
+    member.hooks.wrote(target);
+    grove.advance(1_000);
+    await member.askApp('web', { what: 'run' });
+    grove.advance(80_000);
+    expect(compared).toHaveBeenCalledTimes(2);
+  });
+
   /** Edits the file once, and again whenever the command runs. Returns how often the command has run. */
   function runsWhileEditing(): number {
     const slowRuns = () => member.hooks.runs.filter(({ command }) => command[0] === 'slow');
@@ -245,7 +261,7 @@ describe("a file that is edited while the app's command runs", () => {
   });
 
   // g[verify apps.compared]
-  it('is repaired only once also after a change was undone', async () => {
+  it('is repaired only once if the app runs with its last good values after an undo', async () => {
     const confirm = { command: commandOf('health'), link: false, for_ms: 0, within_ms: 5_000 };
     member.hooks.manner = ({ command, environment }) => ({
       exitCode: Number(command[0] === 'health' && environment.PARAM_GREETING === 'bad'),
